@@ -11,7 +11,7 @@ COMPILE  = GOGC=400 $(GO)
 REVISION = $(shell git describe --always --dirty 2>/dev/null || echo dev)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
-.PHONY: help long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm kubernetes pytest-env python conformance data celery celery-env celery-redis frameworks django wheel lint-python e2e chaos e2e-0 e2e-1 lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
+.PHONY: help check-build race-build check-code check-servers brokers docs docs-test editor-test long build sim sim-worlds sim-planted sim-mutations install test test-root check stages unit unit-build race packages helm nginx kubernetes pytest-env python conformance data celery celery-env celery-redis frameworks django brokers agents wheel lint-python e2e chaos e2e-build e2e-slow python-slow ui-accessibility prices integration test-python test-e2e lint lint-new generate check-generated ui ui-check ui-browser ui-test ui-pictures fuzz demo failover image image-test release-data dist bench clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -50,9 +50,16 @@ install: build ## install flow-node and flowcli into PREFIX/bin, with the aliase
 	ln -sf flowcli $(PREFIX)/bin/flow
 	ln -sf flowcli $(PREFIX)/bin/pyfi
 
-test: build packages ui-browser ## run the unit, Python, end-to-end and browser tests
-	@$(MAKE) --no-print-directory -o build -j2 unit-build stages STAGES='python conformance data celery e2e ui-test unit'
+test: build packages ui-browser celery-env sdk/typescript/node_modules ## run the unit, Python, end-to-end and browser tests
+	@$(MAKE) --no-print-directory -o build -j2 unit-build stages STAGES='integration unit'
 	@echo 'All tests passed. `make check` runs the linters, the race detector and the simulator.'
+
+# The Python tests use one core, and the end-to-end tests often wait, so they run concurrently.
+integration:
+	@$(MAKE) --no-print-directory -j2 -k test-python test-e2e
+
+test-python: STAGES = python conformance data celery
+test-e2e: STAGES = e2e ui-test
 
 # These packages have tests that isolate workers, limit them with cgroups, or create firewalls.
 NEED_ROOT = ./cmd/node ./internal/worker ./sim/chaos/firewall
@@ -64,8 +71,19 @@ test-root: build packages ## as root, run the tests that `make test` skips for a
 	$(TEST) $(SHORT) -count=1 -timeout 30m -tags e2e $(NEED_ROOT)
 	$(TEST) $(SHORT) -count=1 -timeout 30m -tags e2e -run '$(NEED_ROOT_E2E)' ./sim/chaos
 
-check: ## run the linters, the race detector, the simulator, and the tests against Redis, Django and Kubernetes (slow)
-	@$(MAKE) --no-print-directory stages STAGES='lint race sim celery-redis django kubernetes'
+check: ## run the linters, the race detector, the simulator, the manual's examples, and the tests against outside servers (slow)
+	@$(MAKE) --no-print-directory build bin/data/ready
+	@$(MAKE) --no-print-directory -j2 -k --output-sync=target check-code check-servers
+
+# The tests against servers mostly wait, so they run beside the checks that need the CPU.
+check-code: STAGES = lint docs-test editor-test ui-accessibility sim race
+check-servers: STAGES = e2e-slow python-slow prices celery-redis django brokers agents kubernetes
+test-python test-e2e check-code check-servers:
+	@MAKEFLAGS= make --no-print-directory -o build GO='$(GO)' SHORT='$(SHORT)' STAGES='$(STAGES)' stages
+
+# CI runs this at a low priority beside `make test`.
+check-build: lint-new race-build
+	$(GO) vet ./...
 
 # All stages run even if one fails, so that one run reports every failure.
 stages: build
@@ -80,7 +98,7 @@ unit-build:
 
 # A version manager's shim takes longer to start than Python itself, and the tests start thousands.
 ifneq ($(findstring /shims/,$(shell command -v python3)),)
-test unit race python conformance data celery celery-env celery-redis e2e ui-test: export PATH := $(shell python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$(PATH)
+test unit race python python-slow conformance data celery celery-env celery-redis e2e e2e-slow ui-test: export PATH := $(shell python3 -c 'import os, sys; print(os.path.dirname(sys.executable))'):$(PATH)
 endif
 
 # With -short, tests skip their larger sizes, extra seeds and long drills.
@@ -90,7 +108,7 @@ SHORT = -short
 TEST = $(GO) test -p 4 -vet=off -ldflags='-s -w'
 
 long: ## run `make test` and `make check` with every size, seed and drill; use it before a release
-	$(MAKE) test check frameworks SHORT=
+	$(MAKE) test check SHORT=
 
 unit: ## run the unit tests of every package
 	$(TEST) $(SHORT) -timeout 30m ./...
@@ -98,10 +116,13 @@ unit: ## run the unit tests of every package
 RACED = actors internal/api client cluster raftstore internal/worker
 HAS_CC = $(shell command -v $$($(GO) env CC) 2>/dev/null)
 
+race-build:
+	@$(if $(HAS_CC),CGO_ENABLED=1 $(COMPILE) list -race -test -deps -export $(RACED:%=./%/...) >/dev/null,true)
+
 # A rare SIGSEGV in the race detector inside a synctest bubble is a toolchain bug (golang/go issue 78156).
 # Worker watchdogs run the test binary, so the detector's one-second sleep at exit would look like a hung worker.
-race: ## test the concurrent packages with the race detector (needs a C compiler)
-	@$(if $(HAS_CC),set -x; export CGO_ENABLED=1; $(COMPILE) list -race -test -deps -export $(RACED:%=./%/...) >/dev/null && GORACE=atexit_sleep_ms=0 $(TEST) -race -short -timeout 30m $(RACED:%=./%/...),echo 'race: SKIPPED, no C compiler is installed')
+race: race-build ## test the concurrent packages with the race detector (needs a C compiler)
+	@$(if $(HAS_CC),set -x; export CGO_ENABLED=1; GORACE=atexit_sleep_ms=0 $(TEST) -race -short -timeout 30m $(RACED:%=./%/...),echo 'race: SKIPPED, no C compiler is installed')
 
 packages: ## as root on Debian, install the programs that some tests need; without them, those tests report SKIPPED
 	@for c in strace nft ip nsenter redis-server nginx openssl pgbouncer promtool; do command -v $$c >/dev/null || missing="$$missing $$c"; done; \
@@ -126,39 +147,76 @@ bin/kubernetes/ready:
 kubernetes: bin/kubernetes/ready ## test the Helm chart on a Kubernetes control plane on loopback (installs it with micromamba)
 	$(TEST) -count=1 -timeout 15m -tags kubernetes ./sim/kubernetes
 
-# These tests mostly wait for nodes, so they run as two concurrent halves.
-e2e: build packages helm celery-env sdk/typescript/node_modules ## run the end-to-end tests on real processes
+nginx: ## install nginx into bin/nginx unless it is installed; if that fails, the tests of tunnels report SKIPPED
+	@command -v nginx >/dev/null || test -x /usr/sbin/nginx || test -x bin/nginx/sbin/nginx || \
+	  { command -v micromamba >/dev/null && micromamba create -q -y -p $(CURDIR)/bin/nginx -c conda-forge nginx >/dev/null; } || \
+	  echo 'nginx: cannot install nginx (it needs micromamba); the tests of tunnels are SKIPPED'
+
+e2e-build: build packages celery-env sdk/typescript/node_modules
 	$(GO) test -c -vet=off -ldflags='-s -w' -tags e2e -o bin/chaos.test ./sim/chaos
-	@$(MAKE) --no-print-directory -j2 --output-sync=target e2e-0 e2e-1
+
+# These end-to-end tests run the manual's commands, need an outside server, or are long drills.
+SLOW_E2E = Works?AsShown|JoinsByURL|InEachSink|HelmChart|PrometheusExample|RestoreFromS3|SagasAndActors|CanariesSurvive|ArrayInState
+
+# $(call e2e,GREP) runs the tests that a grep command selects. They often wait, so two run at a time.
+e2e = cd sim/chaos && tests=$$(../../bin/chaos.test -test.list . | $1) && echo "$$tests" | xargs -n1 -P2 sh -c \
+  'output=$$(../../bin/chaos.test $(SHORT:-short=-test.short) -test.timeout 60m -test.run "^$$0\$$" 2>&1); status=$$?; \
+  echo "$$output" | grep -vx PASS; test $$status = 0'
+
+e2e: e2e-build ## run the end-to-end tests on real processes
+	@$(call e2e,grep -vE '$(SLOW_E2E)')
 	$(TEST) $(SHORT) -timeout 30m -tags e2e $$($(GO) list -tags e2e ./sim/chaos/... | grep -v 'sim/chaos$$')
+
+e2e-slow: e2e-build helm nginx ## run the manual's commands, the long drills, and the end-to-end tests against outside servers
+	@$(call e2e,grep -E '$(SLOW_E2E)')
 
 sdk/typescript/node_modules: sdk/typescript/package-lock.json
 	@command -v npm >/dev/null || { echo 'the TypeScript tests are SKIPPED, Node.js is not installed'; exit 0; }; \
 	cd sdk/typescript && npm ci --silent --no-audit --no-fund --ignore-scripts && touch node_modules
 
-e2e-0 e2e-1:
-	@cd sim/chaos && half=$$(../../bin/chaos.test -test.list . | awk 'NR % 2 == $(@:e2e-%=%)' | paste -sd '|') && \
-	  ../../bin/chaos.test $(SHORT:-short=-test.short) -test.timeout 60m -test.run "^($$half)$$"
-
 pytest-env: ## install pytest into bin/pytest; if that fails, the tests that need it report SKIPPED
 	@test -x bin/pytest/bin/pytest || { python3 -m venv bin/pytest && bin/pytest/bin/pip install -q --disable-pip-version-check 'pytest<10'; } || \
 	  echo 'pytest-env: cannot install pytest; tests that need it are SKIPPED'
 
-python: build pytest-env ## test the Python package, alone and against a node
-	PYTHONDONTWRITEBYTECODE=1 python3 -m unittest discover -s sdk/python/tests
+PYTHON_TESTS = $(sort $(basename $(notdir $(wildcard sdk/python/tests/test_*.py))))
+SLOW_PYTHON = test_fidelity test_reproduce
+
+python: MODULES = $(filter-out $(SLOW_PYTHON),$(PYTHON_TESTS))
+python: ## test the Python package, alone and against a node
+python-slow: MODULES = $(SLOW_PYTHON)
+python-slow: ## test `flowcli reproduce`, and compare crash tests with a node
+
+# The tests start hundreds of programs that import the package but do not cache its bytecode.
+python python-slow: build pytest-env
+	python3 -m compileall -q sdk/python/elasticcode
+	cd sdk/python/tests && PYTHONDONTWRITEBYTECODE=1 python3 -m unittest $(MODULES)
 
 conformance: build celery-env ## check that every way to send a call gives the same guarantees
 	python3 -B sdk/python/tests/conformance/test_conformance.py
 
-bin/frameworks/ready:
-	python3 -m venv bin/frameworks && bin/frameworks/bin/pip install -q --disable-pip-version-check django 'psycopg[binary]' fastapi httpx && touch $@
+# $(call example,NAME,VENV) starts a Python module in examples/NAME, with this clone's package and binaries.
+example = cd examples/$1 && PYTHONPATH=$(CURDIR)/sdk/python FLOW_BIN=$(CURDIR)/bin MYPY_CACHE_DIR=$(CURDIR)/bin/$2/mypy-cache $(CURDIR)/bin/$2/bin/python -B -m
+PYTEST = pytest -q -p no:cacheprovider -p elasticcode._pytest
 
-frameworks: build bin/frameworks/ready ## run the Django and FastAPI guides (installs packages; Django needs PostgreSQL)
+bin/frameworks/ready: $(wildcard examples/shop/requirements*.txt)
+	python3 -m venv bin/frameworks && bin/frameworks/bin/pip install -q --disable-pip-version-check -r examples/shop/requirements-dev.txt fastapi httpx && touch $@
+
+frameworks: build packages bin/frameworks/ready ## run the Django and FastAPI guides, and test examples/shop (installs packages; Django needs PostgreSQL)
 	FLOW_TEST_FRAMEWORKS=1 bin/frameworks/bin/python -B sdk/python/tests/test_frameworks.py
 	bin/frameworks/bin/python -B -m unittest discover -s sdk/python/tests -p test_anyio.py
 
-django: build bin/frameworks/ready ## run every feature in a Django project (installs packages)
+django: frameworks ## run `make frameworks`, and every feature in a Django project
 	bin/frameworks/bin/python -B sdk/python/tests/test_projects.py EveryFeature.test_django
+	bin/frameworks/bin/python -B sdk/python/tests/test_reproduce.py Frameworks.test_django
+	export SHOP_DSN=dbname=unused; $(call example,shop,frameworks) mypy .
+
+bin/agents/ready: sdk/python/tests/agent_tests/requirements.txt $(wildcard examples/support/requirements*.txt)
+	python3 -m venv bin/agents && bin/agents/bin/pip install -q --disable-pip-version-check -r $< -r examples/support/requirements-dev.txt && touch $@
+
+agents: build bin/agents/ready ## test MCP, the adapters for AI agents and examples/support (installs the frameworks; needs Python 3.11)
+	bin/agents/bin/python -B -m pytest -q -p no:cacheprovider sdk/python/tests/agent_tests
+	$(call example,support,agents) $(PYTEST)
+	$(call example,support,agents) mypy .
 
 celery-env: ## install Celery into bin/celery; if that fails, the tests that need it report SKIPPED
 	@test -x bin/celery/bin/celery || { python3 -m venv bin/celery && \
@@ -168,7 +226,8 @@ celery-env: ## install Celery into bin/celery; if that fails, the tests that nee
 celery: build celery-env ## test Celery applications against a node
 	@test -x bin/celery/bin/celery || { echo 'celery: SKIPPED, Celery is not installed'; exit 0; }; \
 	bin/celery/bin/python3 -B sdk/python/tests/celery_tests/test_celery.py && \
-	bin/celery/bin/python3 -B sdk/python/tests/test_projects.py Celery
+	bin/celery/bin/python3 -B sdk/python/tests/test_projects.py Celery && \
+	bin/celery/bin/python3 -B sdk/python/tests/test_reproduce.py Frameworks.test_celery
 
 bin/redis/bin/redis-server:
 	micromamba create -q -y -p $(CURDIR)/bin/redis -c conda-forge redis-server >/dev/null || \
@@ -178,11 +237,42 @@ celery-redis: build packages celery-env ## run the same Celery tasks on Flow and
 	@command -v redis-server >/dev/null || $(MAKE) --no-print-directory bin/redis/bin/redis-server
 	PATH="$$PATH:$(CURDIR)/bin/redis/bin" bin/celery/bin/python3 -B sdk/python/tests/celery_tests/test_redis.py
 
-bin/data/ready: Makefile
-	python3 -m venv bin/data && bin/data/bin/pip install -q --disable-pip-version-check 'numpy<2.5' 'pandas<3.2' 'polars<2.3' 'pyarrow<28' 'pydantic<3' && touch $@
+bin/data/ready: Makefile $(wildcard examples/prices/requirements*.txt)
+	python3 -m venv bin/data && bin/data/bin/pip install -q --disable-pip-version-check 'numpy<2.5' 'pandas<3.2' 'polars<2.3' 'pyarrow<28' 'pydantic<3' -r examples/prices/requirements-dev.txt && touch $@
 
 data: build bin/data/ready ## test arrays and tables against a node (installs numpy, pandas, polars, pyarrow and pydantic)
 	bin/data/bin/python3 -B -m unittest discover -s sdk/python/tests/data_tests
+
+prices: build bin/data/ready ## test examples/prices
+	$(call example,prices,data) $(PYTEST)
+
+bin/docs/ready: Makefile
+	python3 -m venv bin/docs && bin/docs/bin/pip install -q --disable-pip-version-check 'mkdocs<2' mkdocs-material==9.8.3 mdx-truly-sane-lists==1.3 && touch $@
+
+docs: bin/docs/ready ## build the manual as a website in bin/site; fails on a broken link or anchor
+	NO_MKDOCS_2_WARNING=1 bin/docs/bin/python -B -m mkdocs build -f tools/site/mkdocs.yml
+	@echo 'To read it, run: python3 -m http.server -b 127.0.0.1 -d bin/site'
+
+docs-test: docs ui-browser ## test the manual's website in Chromium
+	@for c in npm chromium; do command -v $$c >/dev/null || { echo "docs-test: SKIPPED, $$c is not installed"; exit 0; }; done; \
+	$(MAKE) --no-print-directory ui/node_modules && cd ui && npx tsc -p test && node --test --test-reporter=spec node_modules/.test/test/site.js
+
+bin/brokers/kafka/ready: sim/chaos/testdata/kafka/pom.xml
+	mvn -q -B -f $< org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory=$(CURDIR)/$(@D) || \
+	  { echo 'cannot install Kafka: this needs Maven and Java 17 or later'; exit 1; }
+	@touch $@
+
+bin/brokers/rabbitmq/ready:
+	micromamba create -q -y -p $(CURDIR)/$(@D) -c conda-forge rabbitmq-server=4 >/dev/null || \
+	  { echo 'cannot install RabbitMQ from conda-forge: this needs micromamba'; exit 1; }
+	@touch $@
+
+bin/brokers/python/ready:
+	python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check 'moto[sqs]<6' flask flask-cors django 'psycopg[binary]' 'sqlalchemy[asyncio]' && touch $@
+
+brokers: build packages ## test sources and publishing against Kafka, RabbitMQ, moto's SQS and PostgreSQL (installs them)
+	@$(MAKE) --no-print-directory -j3 bin/brokers/kafka/ready bin/brokers/rabbitmq/ready bin/brokers/python/ready
+	$(TEST) $(SHORT) -count=1 -timeout 60m -tags e2e,brokers -run '^TestReal' ./sim/chaos
 
 wheel: ## build the Python wheels into bin/ for `pip install` (needs only python3)
 	@mkdir -p bin
@@ -212,7 +302,12 @@ lint-new: bin/lint-go/golangci-lint
 bin/lint/bin/mypy: Makefile
 	python3 -m venv bin/lint && bin/lint/bin/pip install -q --disable-pip-version-check ruff==0.17.8 mypy==2.5.0 typing_extensions && touch $@
 
-lint-python: bin/lint/bin/mypy
+# The targets django and agents type-check the other two examples, because they install their packages.
+lint-python: bin/lint/bin/mypy bin/data/ready
+	bin/lint/bin/ruff check -q examples/prices examples/shop examples/support
+	bin/lint/bin/ruff format -q --check examples/prices examples/shop examples/support
+	$(call example,prices,data) mypy .
+	cd sdk/python && ../../bin/lint/bin/ruff check -q --config pyproject.toml ../../tools/site
 	cd sdk/python && ../../bin/lint/bin/ruff check -q . && ../../bin/lint/bin/ruff format -q --check . && ../../bin/lint/bin/mypy
 
 generate: ## regenerate the Go code of messages/*.proto and the web UI's types
@@ -248,6 +343,20 @@ ui-browser:
 ui-test: build ui-browser ## test the web UI in Chromium against a real node
 	@for c in npm chromium git python3; do command -v $$c >/dev/null || { echo "ui-test: SKIPPED, $$c is not installed"; exit 0; }; done; \
 	$(MAKE) --no-print-directory ui/node_modules && cd ui && SIZES=$${SIZES-$(if $(SHORT),,5000x1000000)} npm run --silent test
+
+ui-accessibility: build ui-browser ## check every page of the web UI with axe, in both themes and at four widths
+	@for c in npm chromium; do command -v $$c >/dev/null || { echo "ui-accessibility: SKIPPED, $$c is not installed"; exit 0; }; done; \
+	$(MAKE) --no-print-directory ui/node_modules && cd ui && npx tsc -p test && node --test --test-reporter=spec node_modules/.test/test/accessibility.js
+
+bin/postgres/ready:
+	micromamba create -q -y -p $(CURDIR)/$(@D) -c conda-forge postgresql >/dev/null || \
+	  { echo 'cannot install PostgreSQL: install micromamba, or run `make packages` as root'; exit 1; }
+	@touch $@
+
+editor-test: build packages ui-browser ## build a workflow in Chromium, and run it against PostgreSQL (installs PostgreSQL if it is missing)
+	@for c in npm chromium; do command -v $$c >/dev/null || { echo "editor-test: SKIPPED, $$c is not installed"; exit 0; }; done; \
+	{ ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || $(MAKE) --no-print-directory bin/postgres/ready; } && \
+	$(MAKE) --no-print-directory ui/node_modules && cd ui && npx tsc -p test && node --test --test-reporter=spec node_modules/.test/test/import-orders.js
 
 ui-pictures: build ## regenerate the screenshots of the README and docs/guides/web-ui.md
 	$(MAKE) --no-print-directory ui/node_modules && cd ui && npm run --silent pictures

@@ -23,7 +23,7 @@ var vocabulary = []string{"messages", "internal/kv", "internal/outbox", "interna
 var pure = []string{"internal/partition", "internal/model", "internal/access"}
 
 // shells do the work of the world. They meet in node, and nowhere else.
-var shells = []string{"cluster", "raftstore", "actors", "internal/worker", "internal/source", "internal/api", "client", "internal/sink"}
+var shells = []string{"cluster", "raftstore", "actors", "internal/worker", "internal/source", "internal/api", "client", "internal/sink", "internal/ingest"}
 
 // concurrency is what goroutines have in common that wait for each other. Pure packages start none.
 var concurrency = []string{"internal/conc/wake", "internal/conc/pool", "internal/conc/batch"}
@@ -31,7 +31,7 @@ var concurrency = []string{"internal/conc/wake", "internal/conc/pool", "internal
 // rules says what of the house each of its rooms may import besides its own
 // subpackages. A room that is not listed may not be built: give it a rule.
 func rules() map[string][]string {
-	everything := slices.Concat(vocabulary, concurrency, pure, shells, []string{"internal/blob", "internal/archive", "internal/archive/backup", "internal/archive/restore", "internal/discovery", "internal/calendar", "internal/signature", "internal/builtin", "internal/node", "sim", "internal/fault/buggify"})
+	everything := slices.Concat(vocabulary, concurrency, pure, shells, []string{"internal/blob", "internal/archive", "internal/archive/backup", "internal/archive/bucket", "internal/archive/continuous", "internal/archive/restore", "internal/discovery", "internal/calendar", "internal/calendar/planner", "internal/signature", "internal/builtin", "internal/broker", "internal/node", "sim", "internal/fault/buggify"})
 	r := map[string][]string{
 		"":         everything, // the tests in the root
 		"messages": nil,
@@ -46,7 +46,7 @@ func rules() map[string][]string {
 		"internal/conc/batch": nil,
 		"internal/outbox":     {"messages", "internal/kv", "internal/fault/plant"},
 		"internal/storedtext": {"messages"},
-		// internal/worker/python is the Python runner as files, for spawn --dry-run.
+		// internal/worker/python is the source reader for Python as a file.
 		"internal/worker/python": nil,
 		// plant is mistakes that tests put into the program.
 		"internal/fault/plant": nil,
@@ -57,20 +57,25 @@ func rules() map[string][]string {
 		"cmd/bench":              everything,
 		"examples":               {"messages", "client"},
 		"deploy":                 {},
-		"cmd/node":               {"messages", "internal/node", "ui", "internal/archive/restore"},
+		"cmd/node":               {"messages", "internal/node", "ui", "internal/archive/restore", "internal/archive/bucket", "internal/blob"},
 		"cmd/dist":               {},
 		"cmd/sim":                {"sim", "internal/fault/plant"},
 		// flowcli is a client like any other, so that whatever it can do, all can.
-		"cmd/flowcli": {"messages", "client", "internal/discovery", "internal/archive", "internal/archive/restore", "sdk/python", "sdk/typescript", "internal/worker/python"},
+		"cmd/flowcli": {"messages", "client", "internal/discovery", "internal/archive", "internal/archive/restore", "internal/archive/bucket", "internal/blob", "sdk/python", "sdk/typescript"},
 		// discovery is how nodes and clients of a machine find each other.
 		"internal/discovery": {"messages"},
 		// archive is what a backup is, for the node that writes it and whoever reads it; archive/restore
 		// puts state machines and stores together, as node does, to make a data directory of it.
 		"internal/archive":         slices.Concat(vocabulary, []string{"internal/blob"}),
 		"internal/archive/backup":  slices.Concat(vocabulary, concurrency, pure, []string{"internal/archive", "internal/blob", "raftstore"}),
-		"internal/archive/restore": slices.Concat(vocabulary, pure, []string{"internal/archive", "internal/blob", "raftstore", "cluster"}),
+		"internal/archive/restore": slices.Concat(vocabulary, pure, []string{"internal/archive", "internal/archive/bucket", "internal/blob", "internal/discovery", "raftstore", "cluster"}),
+		// bucket defines the objects of a backup in S3, and continuous writes them.
+		"internal/archive/bucket":     slices.Concat(vocabulary, []string{"internal/archive", "internal/blob"}),
+		"internal/archive/continuous": slices.Concat(vocabulary, concurrency, []string{"internal/archive", "internal/archive/backup", "internal/archive/bucket", "internal/blob"}),
 		// calendar is what cron lines and zones mean: the API checks them, nodes ask when.
 		"internal/calendar": {"messages"},
+		// planner computes the ticks of a partition's named schedules.
+		"internal/calendar/planner": {"messages", "internal/kv", "internal/calendar", "internal/partition"},
 		// signature verifies the webhooks that the API receives, and signs those that sinks send.
 		"internal/signature": {"messages"},
 		// storedrepo converts stored commits to git objects, for the API, the mirrors and flowcli.
@@ -81,6 +86,8 @@ func rules() map[string][]string {
 		"internal/yamlpaste": {"messages"},
 		// pydef reads the annotations of a Python function, for the API and flowcli.
 		"internal/pydef": {"messages"},
+		// testports reserves ports for the nodes and servers that tests start.
+		"internal/testports": nil,
 	}
 	for _, p := range pure {
 		r[p] = vocabulary
@@ -89,6 +96,8 @@ func rules() map[string][]string {
 		r[s] = slices.Concat(vocabulary, concurrency, pure, []string{"internal/fault/buggify", "internal/blob"})
 	}
 	r["internal/blob"] = vocabulary
+	// flowcli finds and runs code on the user's machine by the same rules as a node.
+	r["cmd/flowcli"] = append(r["cmd/flowcli"], "internal/source", "internal/worker")
 	r["cluster"] = append(r["cluster"], "internal/discovery")
 	r["client"] = append(r["client"], "internal/discovery")
 	r["internal/worker"] = append(r["internal/worker"], "sdk/python", "sdk/typescript")
@@ -99,12 +108,23 @@ func rules() map[string][]string {
 	r["internal/builtin"] = []string{"messages", "internal/expr", "internal/builtin/catalog", "internal/worker", "internal/sink"}
 	r["internal/builtin/catalog"] = []string{"messages"}
 	r["internal/api"] = append(r["internal/api"], "internal/calendar", "internal/signature")
+	for _, user := range []string{"internal/api", "actors", "cmd/flowcli"} {
+		r[user] = append(r[user], "internal/builtin/catalog")
+	}
 	r["internal/sink"] = append(r["internal/sink"], "internal/signature")
+	// The tests of the brokers' clients use the sinks' test servers.
+	r["internal/broker"] = []string{"messages", "internal/sink"}
+	for _, user := range []string{"internal/ingest", "internal/sink", "internal/builtin"} {
+		r[user] = append(r[user], "internal/broker")
+	}
 	for _, user := range []string{"internal/api", "internal/source", "cmd/flowcli"} {
 		r[user] = append(r[user], "internal/storedrepo", "internal/project")
 	}
 	for _, user := range []string{"internal/api", "cmd/flowcli"} {
 		r[user] = append(r[user], "internal/yamlpaste", "internal/pydef")
+	}
+	for _, user := range []string{"internal/node", "internal/sink", "sim"} {
+		r[user] = slices.Concat(r[user], []string{"internal/testports"})
 	}
 	return r
 }
@@ -198,7 +218,7 @@ func foreignImports(r map[string][]string, p pkg) (wrong []string) {
 
 // subjects are the packages of a partition that hold its commands. They stand on
 // stores, each of which knows how one thing is kept, and none of the commands.
-var subjects = []string{"requests", "apply", "values", "retention", "plugs", "calls", "gates", "queues", "schedules", "slots", "letters", "durable", "workflows", "sinks"}
+var subjects = []string{"requests", "apply", "values", "retention", "plugs", "calls", "gates", "queues", "schedules", "slots", "letters", "durable", "workflows", "sinks", "sources"}
 
 func TestStoresOfAPartitionKnowNoCommands(t *testing.T) {
 	for _, p := range list(t, "./internal/partition/...") {

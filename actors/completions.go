@@ -43,7 +43,7 @@ func (c *completions) record(results []messages.Result, limit int) {
 
 func (c *completions) count(ended *messages.Call, limit int) {
 	c.recent.count(ended.Socket, ended.Finished)
-	if ended.Socket == messages.WorkflowSocket || isPublish(ended) {
+	if ended.Socket == messages.WorkflowSocket || isPublish(ended) || ended.IsDraft() {
 		return
 	}
 	row := c.totalOf(ended.Socket, ended.Finished, limit)

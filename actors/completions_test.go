@@ -35,3 +35,12 @@ func TestSocketsBeyondTheLimitShareATotalUntilOneIsIdle(t *testing.T) {
 	complete("c", metric.Day+metric.Hour, 1)
 	want(map[string]uint64{"a": 2, "c": 1, "": 2})
 }
+
+func TestADraftIsInNoSocketTotal(t *testing.T) {
+	var c completions
+	c.record([]messages.Result{{Effects: []proto.Message{&messages.Ended{Call: &messages.Call{
+		Seq: 1, Socket: "a", State: messages.CallState_FAILED, Attempt: 1, Finished: metric.Day, Tags: []string{messages.DraftTag}}}}}}, 2)
+	if totals := c.snapshot(); len(totals) > 0 {
+		t.Errorf("got the totals %v, want none", totals)
+	}
+}

@@ -142,6 +142,7 @@ type lane struct {
 	journals   messagesconnect.JournalsClient
 	generators messagesconnect.GeneratorsClient
 	metrics    messagesconnect.MetricsClient
+	recordings messagesconnect.RecordingsClient
 
 	shared  routed
 	answers messagesconnect.WorkflowsClient // bypasses singles, which resend on a stale connection
@@ -268,6 +269,7 @@ func (c *Client) newNode(address string) *node {
 			actors:     messagesconnect.NewActorsClient(h, urlOf(address), options...),
 			journals:   messagesconnect.NewJournalsClient(h, urlOf(address), options...),
 			metrics:    messagesconnect.NewMetricsClient(h, urlOf(address), options...),
+			recordings: messagesconnect.NewRecordingsClient(h, urlOf(address), options...),
 			generators: messagesconnect.NewGeneratorsClient(h, urlOf(address), options...),
 
 			shared:  shared,

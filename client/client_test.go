@@ -19,7 +19,7 @@ import (
 func TestValuesArriveAsTheyLeft(t *testing.T) {
 	c := connectTo(t, client.Options{}, start(t, newNetwork()))
 	for _, text := range []string{"9223372036854775809", "1", "1.0", `"<&>"`, `{"b" : [1,  2.50]}`, "null"} {
-		call, err := c.Run(within(t, 10*time.Second), "echo", json.RawMessage(text))
+		call, err := c.Run(within(t, time.Minute), "echo", json.RawMessage(text))
 		var result json.RawMessage
 		if err == nil {
 			err = client.Value(call, &result)
@@ -28,11 +28,11 @@ func TestValuesArriveAsTheyLeft(t *testing.T) {
 			t.Errorf("%s came back as %s, %v", text, result, err)
 		}
 	}
-	call, err := c.Run(within(t, 10*time.Second), "echo", "a<b")
+	call, err := c.Run(within(t, time.Minute), "echo", "a<b")
 	if err != nil || call.GetResult() != `"a<b"` {
 		t.Errorf(`"a<b" came back as %s, %v`, call.GetResult(), err)
 	}
-	if _, err := c.Run(within(t, 10*time.Second), "echo", json.RawMessage("NaN")); !errors.Is(err, messages.Invalid) {
+	if _, err := c.Run(within(t, time.Minute), "echo", json.RawMessage("NaN")); !errors.Is(err, messages.Invalid) {
 		t.Errorf("NaN gave %v, want INVALID", err)
 	}
 }
@@ -53,7 +53,7 @@ func TestCallIsSentAgainUnderTheSameKeyWhenItsNodeDies(t *testing.T) {
 		return ctx.Err()
 	}
 	c := connectTo(t, client.Options{}, a, b)
-	call, err := c.Run(within(t, 10*time.Second), "echo", 1)
+	call, err := c.Run(within(t, time.Minute), "echo", 1)
 	if err != nil || call.GetResult() != "1" {
 		t.Fatalf("the call gave %v, %v", call, err)
 	}
@@ -68,7 +68,7 @@ func TestNodesThatAreDownArePassedOver(t *testing.T) {
 	a.kill()
 	c := connectTo(t, client.Options{}, a, b)
 	for range 2 {
-		if _, err := c.Run(within(t, 10*time.Second), "echo", 1); err != nil {
+		if _, err := c.Run(within(t, time.Minute), "echo", 1); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -81,7 +81,7 @@ func TestRefusalsForGoodAreNotSentAgain(t *testing.T) {
 	refusal := messages.Errorf(messages.Exhausted, "run", "socket echo", "the mailbox is full").WithHint("wait")
 	a.refuse = func() error { asked.Add(1); return refusal }
 	c := connectTo(t, client.Options{}, a)
-	_, err := c.Run(within(t, 10*time.Second), "echo", 1)
+	_, err := c.Run(within(t, time.Minute), "echo", 1)
 	var e *messages.Error
 	if !errors.As(err, &e) || *e != *refusal || asked.Load() != 1 {
 		t.Errorf("after %d requests: %#v, want %#v after 1", asked.Load(), err, refusal)
@@ -99,7 +99,7 @@ func TestPassingTroubleIsWaitedOut(t *testing.T) {
 		return nil
 	}
 	c := connectTo(t, client.Options{}, a)
-	if _, err := c.Run(within(t, 10*time.Second), "echo", 1); err != nil || asked.Load() != 4 {
+	if _, err := c.Run(within(t, time.Minute), "echo", 1); err != nil || asked.Load() != 4 {
 		t.Errorf("after %d requests: %v", asked.Load(), err)
 	}
 }
@@ -112,7 +112,7 @@ func TestNoNodeAtTheAddressIsSaidPlainly(t *testing.T) {
 	address := listener.Addr().String()
 	listener.Close()
 	c := connectTo(t, client.Options{Addresses: []string{address}, Patience: 50 * time.Millisecond})
-	_, err = c.Network(within(t, 10*time.Second))
+	_, err = c.Network(within(t, time.Minute))
 	if !errors.Is(err, messages.Unavailable) || !strings.Contains(err.Error(), address) || !strings.Contains(err.Error(), "check that a node is running") {
 		t.Errorf("got %v", err)
 	}
@@ -134,7 +134,7 @@ func TestAddressWhereNobodyEverAnsweredIsGivenUpEarly(t *testing.T) {
 
 	began := time.Now()
 	c := connectTo(t, options, down)
-	if _, err := c.Network(t.Context()); !errors.Is(err, messages.Unavailable) || time.Since(began) > 10*time.Second {
+	if _, err := c.Network(t.Context()); !errors.Is(err, messages.Unavailable) || time.Since(began) >= options.Patience {
 		t.Errorf("after %v: %v", time.Since(began), err)
 	}
 
@@ -170,11 +170,11 @@ func TestDiscoveryFindsNodesWhenThoseKnownAreGone(t *testing.T) {
 		}
 		return []string{a.address, b.address}, nil
 	}})
-	if _, err := c.Run(within(t, 10*time.Second), "echo", 1); err != nil {
+	if _, err := c.Run(within(t, time.Minute), "echo", 1); err != nil {
 		t.Fatal(err)
 	}
 	a.kill()
-	if _, err := c.Run(within(t, 10*time.Second), "echo", 2); err != nil {
+	if _, err := c.Run(within(t, time.Minute), "echo", 2); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -184,7 +184,7 @@ func TestUserIsStated(t *testing.T) {
 	var got atomic.Value
 	a.user = func(u string) { got.Store(u) }
 	c := connectTo(t, client.Options{User: "postgres"}, a)
-	if _, err := c.Run(within(t, 10*time.Second), "echo", 1); err != nil || got.Load() != "postgres" {
+	if _, err := c.Run(within(t, time.Minute), "echo", 1); err != nil || got.Load() != "postgres" {
 		t.Errorf("the node saw user %v, %v", got.Load(), err)
 	}
 }
@@ -197,7 +197,7 @@ func TestObjectWhoseAnswerWasLostIsMadeOnce(t *testing.T) {
 		return messages.Errorf(messages.Unavailable, "add", "", "this node is stopping")
 	}
 	c := connectTo(t, client.Options{}, a, b)
-	response, err := c.Create(within(t, 10*time.Second), &messages.Object{Name: "q", Kind: messages.Kind_KIND_QUEUE})
+	response, err := c.Create(within(t, time.Minute), &messages.Object{Name: "q", Kind: messages.Kind_KIND_QUEUE})
 	if err != nil || response.Object.Name != "q" {
 		t.Errorf("got %v, %v", response, err)
 	}
@@ -210,7 +210,7 @@ func TestWatchGoesOnAtAnotherNodeAndEndsWithTheObject(t *testing.T) {
 	c := connectTo(t, client.Options{}, a, b)
 	var seen []string
 	var last error
-	for response, err := range c.Watch(within(t, 10*time.Second), messages.Kind_KIND_QUEUE, "q") {
+	for response, err := range c.Watch(within(t, time.Minute), messages.Kind_KIND_QUEUE, "q") {
 		if last = err; err != nil {
 			break
 		}
@@ -244,7 +244,7 @@ func TestStreamAnswersEachRequestOnceAlthoughItsNodeDies(t *testing.T) {
 		return nil
 	}
 	c := connectTo(t, client.Options{}, a, b)
-	stream := c.Stream(within(t, 20*time.Second))
+	stream := c.Stream(within(t, time.Minute))
 	defer stream.Close()
 	const total = 3000 // more than may be without an answer
 	var sending sync.WaitGroup
@@ -290,7 +290,7 @@ func TestStreamWithNothingUnderWayClosesAtOnce(t *testing.T) {
 	go func() { defer close(closed); stream.Close() }()
 	select {
 	case <-closed:
-	case <-within(t, 10*time.Second).Done():
+	case <-within(t, time.Minute).Done():
 		t.Fatal("Close waits for a node that has nothing to say")
 	}
 }
@@ -308,7 +308,7 @@ func TestStreamGoesOnAfterARefusal(t *testing.T) {
 		return nil
 	}
 	c := connectTo(t, client.Options{}, a)
-	stream := c.Stream(within(t, 10*time.Second))
+	stream := c.Stream(within(t, time.Minute))
 	defer stream.Close()
 	for range 2 {
 		if _, err := stream.Send(&messages.RunRequest{Socket: "echo"}); err != nil {
@@ -361,7 +361,7 @@ func TestARequestsOwnTimeoutEndsItsTries(t *testing.T) {
 	c := connectTo(t, client.Options{Patience: time.Minute}, s)
 	begin := time.Now()
 	_, err := c.Call(t.Context(), &messages.RunRequest{Socket: "s", Timeout: 200})
-	if took := time.Since(begin); !errors.Is(err, messages.Unavailable) || took < 200*time.Millisecond || took > 5*time.Second {
+	if took := time.Since(begin); !errors.Is(err, messages.Unavailable) || took < 200*time.Millisecond || took >= time.Minute {
 		t.Errorf("after %v: %v", took, err)
 	}
 }

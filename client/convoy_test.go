@@ -15,7 +15,7 @@ import (
 // eventually waits until something is so.
 func eventually(t *testing.T, what string, so func() bool) {
 	t.Helper()
-	for limit := time.Now().Add(10 * time.Second); !so(); time.Sleep(time.Millisecond) {
+	for limit := time.Now().Add(time.Minute); !so(); time.Sleep(time.Millisecond) {
 		if time.Now().After(limit) {
 			t.Fatalf("it did not come about that %s", what)
 		}
@@ -26,7 +26,7 @@ func eventually(t *testing.T, what string, so func() bool) {
 // own, and looks at each answer.
 func callMany(t *testing.T, c *client.Client, callers, each int) {
 	t.Helper()
-	ctx := within(t, 20*time.Second)
+	ctx := within(t, time.Minute)
 	var all sync.WaitGroup
 	for caller := range callers {
 		all.Go(func() {
@@ -56,7 +56,7 @@ func TestCallsThatAreMadeTogetherShareAStream(t *testing.T) {
 	}
 	c.Close()
 	eventually(t, "Close ended the streams", func() bool { return a.streams.Load() == 0 })
-	if _, err := c.Run(within(t, 10*time.Second), "echo", 1); err != nil || a.streams.Load() != 0 {
+	if _, err := c.Run(within(t, time.Minute), "echo", 1); err != nil || a.streams.Load() != 0 {
 		t.Errorf("after Close: %v, and %d streams", err, a.streams.Load())
 	}
 }
@@ -64,7 +64,7 @@ func TestCallsThatAreMadeTogetherShareAStream(t *testing.T) {
 func TestACallAloneIsARequestOfItsOwn(t *testing.T) {
 	a := start(t, newNetwork())
 	c := connectTo(t, client.Options{}, a)
-	if _, err := c.Run(within(t, 10*time.Second), "echo", 1); err != nil || a.alone.Load() != 1 {
+	if _, err := c.Run(within(t, time.Minute), "echo", 1); err != nil || a.alone.Load() != 1 {
 		t.Errorf("%v, and %d requests, want 1", err, a.alone.Load())
 	}
 	b := start(t, newNetwork())
@@ -105,7 +105,7 @@ func TestCallsThatShareAStreamOutliveTheirNode(t *testing.T) {
 // node holds the others until they are let go, or nobody waits for them.
 func convoyOf(t *testing.T, a *node, c *client.Client, calls int) (cancel func(i int), ends []chan error, release func()) {
 	t.Helper()
-	if _, err := c.Run(within(t, 10*time.Second), "echo", "first"); err != nil {
+	if _, err := c.Run(within(t, time.Minute), "echo", "first"); err != nil {
 		t.Fatal(err)
 	}
 	released := make(chan struct{})
@@ -119,7 +119,7 @@ func convoyOf(t *testing.T, a *node, c *client.Client, calls int) (cancel func(i
 	}
 	cancels := make([]context.CancelFunc, calls)
 	for i := range calls {
-		ctx, cancel := context.WithCancel(within(t, 20*time.Second))
+		ctx, cancel := context.WithCancel(within(t, time.Minute))
 		end := make(chan error, 1)
 		cancels[i], ends = cancel, append(ends, end)
 		go func() {
@@ -193,7 +193,7 @@ func TestARefusalOnASharedStreamIsOneCallers(t *testing.T) {
 	}
 	for i := range 3 {
 		refuse.Store(i == 1)
-		_, err := c.Run(within(t, 10*time.Second), "echo", i)
+		_, err := c.Run(within(t, time.Minute), "echo", i)
 		var e *messages.Error
 		if refused := errors.As(err, &e); refused != (i == 1) || refused && *e != *refusal {
 			t.Errorf("call %d: %v", i, err)

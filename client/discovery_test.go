@@ -25,7 +25,7 @@ func TestClientDiscoversNodesWithoutAnAddress(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer c.Close()
-		if _, err := c.Run(within(t, 10*time.Second), "echo", 1); err != nil {
+		if _, err := c.Run(within(t, time.Minute), "echo", 1); err != nil {
 			t.Error(err)
 		}
 		if calls, _ := n.counts(); calls != 1 {

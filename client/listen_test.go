@@ -48,7 +48,7 @@ func TestListenGoesOnWithoutGapOrRepetition(t *testing.T) {
 	c := connectTo(t, client.Options{}, s)
 	enough := errors.New("enough")
 	var heard []string
-	err := c.Listen(within(t, 10*time.Second), &messages.ListenRequest{Name: "*", Since: begin + 5e6}, func(n *messages.Notice) error {
+	err := c.Listen(within(t, time.Minute), &messages.ListenRequest{Name: "*", Since: begin + 5e6}, func(n *messages.Notice) error {
 		if heard = append(heard, cmp.Or(n.Call, n.State)); n.Call == "last" {
 			return enough
 		}

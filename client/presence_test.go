@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,12 +22,22 @@ type pipes map[string]chan net.Conn
 func (p pipes) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	here, there := net.Pipe()
 	select {
-	case p[address] <- there:
+	case p[address] <- numberedPipe{there, int(pipeCount.Add(1))}:
 		return here, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
+
+var pipeCount atomic.Int32
+
+// numberedPipe has a remote address of its own, so that a server can count its connections.
+type numberedPipe struct {
+	net.Conn
+	number int
+}
+
+func (p numberedPipe) RemoteAddr() net.Addr { return &net.TCPAddr{Port: p.number} }
 
 // place is a listener of pipes.
 type place struct {

@@ -32,7 +32,7 @@ func TestARequestThatWaitsForRoomComesBackWhenItIsTold(t *testing.T) {
 	asked, came := full(a, 2)
 	c := connectTo(t, client.Options{Patience: time.Millisecond}, a) // which is for trouble, not for a bound
 	data := "1"
-	if _, err := c.Call(within(t, 10*time.Second), &messages.RunRequest{Socket: "echo", Data: &data, WaitFull: true}); err != nil || asked.Load() != 3 {
+	if _, err := c.Call(within(t, time.Minute), &messages.RunRequest{Socket: "echo", Data: &data, WaitFull: true}); err != nil || asked.Load() != 3 {
 		t.Fatalf("after %d requests: %v, want an answer to the third", asked.Load(), err)
 	}
 	for i := 1; i < len(*came); i++ {
@@ -48,11 +48,11 @@ func TestARequestThatWaitsForRoomHasItsOwnLimit(t *testing.T) {
 	c := connectTo(t, client.Options{}, a)
 	data := "1"
 	begun := time.Now()
-	_, err := c.Call(within(t, 10*time.Second), &messages.RunRequest{Socket: "echo", Data: &data, WaitFull: true, Timeout: 300})
+	_, err := c.Call(within(t, time.Minute), &messages.RunRequest{Socket: "echo", Data: &data, WaitFull: true, Timeout: 300})
 	if !errors.Is(err, messages.Exhausted) {
 		t.Errorf("%v, want the refusal", err)
 	}
-	if took := time.Since(begun); took > 5*time.Second {
+	if took := time.Since(begun); took >= time.Minute {
 		t.Errorf("a request that waits for 300 ms at most took %v", took)
 	}
 }
@@ -61,7 +61,7 @@ func TestARequestOfAStreamWaitsForRoom(t *testing.T) {
 	a := start(t, newNetwork())
 	asked, came := full(a, 5) // more often than a stream bears trouble
 	c := connectTo(t, client.Options{}, a)
-	s := c.Stream(within(t, 10*time.Second))
+	s := c.Stream(within(t, time.Minute))
 	defer s.Close()
 	data := "1"
 	if _, err := s.Send(&messages.RunRequest{Socket: "echo", Data: &data, WaitFull: true}); err != nil {
@@ -83,12 +83,12 @@ func TestWhereOneNodeHasNoRoomAnotherIsAsked(t *testing.T) {
 	a, b := start(t, network), start(t, network)
 	refused, _ := full(a, 1<<30)
 	c := connectTo(t, client.Options{}, a, b)
-	if _, err := c.RunData(within(t, 10*time.Second), "echo", "1"); err != nil || refused.Load() != 1 {
+	if _, err := c.RunData(within(t, time.Minute), "echo", "1"); err != nil || refused.Load() != 1 {
 		t.Errorf("after %d refusals: %v", refused.Load(), err)
 	}
 	also, _ := full(b, 1<<30)
 	refused.Store(0)
-	if _, err := c.RunData(within(t, 10*time.Second), "echo", "1"); !errors.Is(err, messages.Exhausted) || refused.Load() != 1 || also.Load() != 1 {
+	if _, err := c.RunData(within(t, time.Minute), "echo", "1"); !errors.Is(err, messages.Exhausted) || refused.Load() != 1 || also.Load() != 1 {
 		t.Errorf("after %d and %d refusals: %v", refused.Load(), also.Load(), err)
 	}
 	var asked atomic.Int32
@@ -99,7 +99,7 @@ func TestWhereOneNodeHasNoRoomAnotherIsAsked(t *testing.T) {
 		return e
 	}
 	a.refuse, b.refuse = mailbox, mailbox
-	if _, err := c.RunData(within(t, 10*time.Second), "echo", "1"); !errors.Is(err, messages.Exhausted) || asked.Load() != 1 {
+	if _, err := c.RunData(within(t, time.Minute), "echo", "1"); !errors.Is(err, messages.Exhausted) || asked.Load() != 1 {
 		t.Errorf("a full mailbox was asked for %d times: %v", asked.Load(), err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/elasticcode/flow/client"
@@ -21,37 +22,40 @@ const (
 	more = 128  // requests than those
 )
 
-// TestRequestsTakeTurnsOnConnectionsOfTheirOwn and go over HTTP/2 when all are in use.
+// TestRequestsTakeTurnsOnConnectionsOfTheirOwn and go over HTTP/2 when all are in use. The clock
+// is virtual, because the client would take a server that a busy machine delays for dead.
 func TestRequestsTakeTurnsOnConnectionsOfTheirOwn(t *testing.T) {
-	n := newNetwork()
-	a := start(t, n)
-	c := connectTo(t, client.Options{Apart: true}, a)
-	callMany(t, c, 1, 20)
-	if connections, requests := a.cameApart(); connections != 1 || requests != 20 {
-		t.Errorf("%d requests one after the other took %d connections, want 20 and 1", requests, connections)
-	}
-
-	var wait sync.WaitGroup
-	all := make(chan struct{})
-	there := sync.OnceFunc(func() { close(all) })
-	a.before = func(ctx context.Context, _ *messages.RunRequest) error {
-		if calls, _ := n.counts(); calls == 20+most+more {
-			there()
+	synctest.Test(t, func(t *testing.T) {
+		n, p := newNetwork(), pipes{}
+		a := serveOn(n, p.listen("there:1"))
+		defer a.kill()
+		c := connectBy(t, p, "there:1")
+		defer c.Close()
+		callMany(t, c, 1, 20)
+		if connections, requests := a.cameApart(); connections != 1 || requests != 20 {
+			t.Errorf("%d requests one after the other took %d connections, want 20 and 1", requests, connections)
 		}
-		<-all
-		return nil
-	}
-	for range most + more {
-		wait.Go(func() {
-			if _, err := c.Run(within(t, 20*time.Second), "echo", 1); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	wait.Wait()
-	if connections, requests := a.cameApart(); connections != most || requests != 20+most {
-		t.Errorf("%d requests at once: %d of them went over %d connections, want %d over as many", most+more, requests-20, connections, most)
-	}
+
+		var wait sync.WaitGroup
+		all := make(chan struct{})
+		a.before = func(context.Context, *messages.RunRequest) error { <-all; return nil }
+		for range most + more {
+			wait.Go(func() {
+				if _, err := c.Run(within(t, time.Minute), "echo", 1); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		synctest.Wait()
+		if calls, _ := n.counts(); calls != 20+most+more {
+			t.Errorf("%d of %d concurrent requests have arrived", calls-20, most+more)
+		}
+		close(all)
+		wait.Wait()
+		if connections, requests := a.cameApart(); connections != most || requests != 20+most {
+			t.Errorf("%d requests at once: %d of them went over %d connections, want %d over as many", most+more, requests-20, connections, most)
+		}
+	})
 }
 
 // TestLargeRequestsGoOverHTTP2, where one does not have to be written before anything
@@ -61,7 +65,7 @@ func TestLargeRequestsGoOverHTTP2(t *testing.T) {
 	c := connectTo(t, client.Options{Apart: true}, a)
 	for _, size := range []int{2 << 20, 32 << 10} {
 		text := strings.Repeat("x", size)
-		call, err := c.Run(within(t, 10*time.Second), "echo", text)
+		call, err := c.Run(within(t, time.Minute), "echo", text)
 		if err != nil || call.GetResult() != `"`+text+`"` {
 			t.Errorf("%d bytes came back as %d, %v", size, len(call.GetResult()), err)
 		}
@@ -96,7 +100,7 @@ func TestRequestsGoOverHTTP2WhenNoMoreFilesMayBeOpened(t *testing.T) {
 	n := newNetwork()
 	a := start(t, n)
 	c := connectTo(t, o, a)
-	if _, err := c.Run(within(t, 10*time.Second), "echo", strings.Repeat("x", 32<<10)); err != nil {
+	if _, err := c.Run(within(t, time.Minute), "echo", strings.Repeat("x", 32<<10)); err != nil {
 		t.Fatal(err) // over HTTP/2, to which one file has gone now
 	}
 	all := make(chan struct{})
@@ -150,14 +154,14 @@ func TestANodeHearsWhenNobodyWaitsAnyMore(t *testing.T) {
 		return ctx.Err()
 	}
 	c := connectTo(t, client.Options{Apart: true}, a)
-	ctx, cancel := context.WithCancel(within(t, 10*time.Second))
+	ctx, cancel := context.WithCancel(within(t, time.Minute))
 	go func() { <-came; cancel() }()
 	if _, err := c.Run(ctx, "echo", 1); !errors.Is(err, context.Canceled) {
 		t.Errorf("the call ended with %v", err)
 	}
 	select {
 	case <-heard:
-	case <-within(t, 10*time.Second).Done():
+	case <-within(t, time.Minute).Done():
 		t.Error("the node goes on with it")
 	}
 	if _, requests := a.cameApart(); requests != 1 {

@@ -52,7 +52,7 @@ func (workflows) Rerun(_ context.Context, r *connect.Request[messages.RerunReque
 }
 
 func TestCallIDResolvesToItsWorkflow(t *testing.T) {
-	c, ctx := connectTo(t, client.Options{}, start(t, newNetwork())), within(t, 10*time.Second)
+	c, ctx := connectTo(t, client.Options{}, start(t, newNetwork())), within(t, time.Minute)
 	for _, id := range []string{savedCall, itsWorkflow} {
 		s := c.Started(id)
 		_, rerun := s.Rerun(ctx)
@@ -90,7 +90,7 @@ func TestGetTakesTheOptionsOfStart(t *testing.T) {
 		sent <- m
 		return messages.Errorf(messages.Invalid, "run", "", "that will do")
 	}
-	c, ctx := connectTo(t, client.Options{}, n), within(t, 10*time.Second)
+	c, ctx := connectTo(t, client.Options{}, n), within(t, time.Minute)
 	if _, err := client.Get[int](ctx, c, nil); !errors.Is(err, messages.Invalid) {
 		t.Errorf("without a tree: %v", err)
 	}

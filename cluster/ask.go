@@ -68,12 +68,12 @@ func read(body []byte, response proto.Message, from messages.NodeID) error {
 	return nil
 }
 
-func (r *Router) proposeAt(ctx context.Context, to messages.NodeID, group messages.GroupID, c messages.Command) (*messages.Reply, uint64, error) {
+func (r *Router) proposeAt(ctx context.Context, to messages.NodeID, group messages.GroupID, c messages.Command, receipts []byte) (*messages.Reply, uint64, error) {
 	if to == r.config.Self {
 		return r.proposeHere(ctx, group, c)
 	}
 	response := new(messages.ProposeResponse)
-	err := r.ask(ctx, to, kindPropose, &messages.ProposeRequest{Group: uint32(group), Type: uint32(c.Type), Command: c.Body}, response)
+	err := r.ask(ctx, to, kindPropose, &messages.ProposeRequest{Group: uint32(group), Type: uint32(c.Type), Command: c.Body, Receipts: receipts}, response)
 	return response.GetReply(), response.GetIndex(), err
 }
 

@@ -107,7 +107,7 @@ func TestCourierDeliversOnceAndInOrder(t *testing.T) {
 	couriers[1].Kick()
 	select {
 	case <-g.done:
-	case <-time.After(20 * time.Second):
+	case <-time.After(time.Minute):
 		t.Error("not all was delivered")
 	}
 	cancel()
@@ -125,7 +125,7 @@ func TestOneStuckGroupDoesNotHoldTheOthers(t *testing.T) {
 	g.put(2, 1)
 	g.put(3, 2)
 	c := NewCourier(1, g, g, nil)
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var running sync.WaitGroup
 	running.Go(func() { c.Run(ctx) })

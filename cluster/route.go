@@ -40,6 +40,7 @@ func (t task) subject() string { return t.group.Name() }
 // not be tried again, or the context ends.
 func (r *Router) route(ctx context.Context, t task, try func(ctx context.Context, to messages.NodeID) error) error {
 	var last error
+	t.limit = max(t.limit, r.config.MinTimeout)
 	search := search{r: r, group: t.group}
 	hops, pause, waited := 0, minPause, time.Duration(0)
 	for {

@@ -96,6 +96,8 @@ type RouterConfig struct {
 	Unserved func(messages.GroupID) (why, remedy string)
 	// Slow reports whether a leader may need up to waitLimit for a command. It may be nil.
 	Slow func(proto.Message) bool
+	// MinTimeout raises the timeouts of requests, for a node with a slow link to the servers.
+	MinTimeout time.Duration
 	// Blobs stores blobs in a partition. It is called only for values that name blobs.
 	Blobs func(context.Context, messages.GroupID, []messages.Reference) error
 }
@@ -127,6 +129,11 @@ const (
 // UNAVAILABLE or DEADLINE leaves open whether the command was, or will be,
 // applied.
 func (r *Router) Propose(ctx context.Context, group messages.GroupID, m proto.Message) (*messages.Reply, *messages.Position, error) {
+	return r.ProposeWith(ctx, group, m, nil)
+}
+
+// ProposeWith is Propose for a worker node, which presents receipts for the command's references.
+func (r *Router) ProposeWith(ctx context.Context, group messages.GroupID, m proto.Message, receipts []byte) (*messages.Reply, *messages.Position, error) {
 	c, err := messages.NewCommand(m)
 	if err != nil {
 		return nil, nil, err
@@ -138,7 +145,7 @@ func (r *Router) Propose(ctx context.Context, group messages.GroupID, m proto.Me
 		limit = waitLimit
 	}
 	err = r.route(ctx, task{op: "propose to", group: group, again: repeatable(m), limit: limit}, func(ctx context.Context, to messages.NodeID) (err error) {
-		reply, index, err = r.proposeAt(ctx, to, group, c)
+		reply, index, err = r.proposeAt(ctx, to, group, c, receipts)
 		return err
 	})
 	if err != nil {

@@ -6,11 +6,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"math"
 	"net"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/semaphore"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -20,34 +22,64 @@ import (
 // it sends the whole value to a server, which computes the hash and proposes the chunks.
 //
 // On the stream, each value is an uploadHeader and its bytes. The server responds to each with
-// WriteStatus.
+// WriteStatus. A header with claimGroup precedes a CallClaim instead, which applies to the following
+// values. The status of such a value is followed by its receipt.
 
 const (
-	uploadTimeout  = 2 * time.Minute       // for one value
+	uploadWait     = 2 * time.Minute       // for memory on the server, and for the commit
 	uploadIdle     = 10 * time.Second      // for one read of a value
+	slowestUpload  = 32 << 10              // bytes per second
 	maxUploadBytes = 4 * messages.MaxValue // in memory on a server
 	maxUploadShare = maxUploadBytes / 2    // for the nodes of one join token
 )
 
 type uploadHeader struct{ Group, Size uint32 }
 
-// Upload sends large values to a server over a StreamValues connection, and closes the connection.
-func Upload(ctx context.Context, c net.Conn, group messages.GroupID, all []messages.Large) error {
+const claimGroup = math.MaxUint32
+
+// uploadTimeout returns the timeout for one value.
+func uploadTimeout(size int) time.Duration {
+	return uploadWait + time.Duration(size/slowestUpload)*time.Second
+}
+
+// Upload sends large values to a server over a StreamValues connection, and closes the connection. It
+// adds their receipts to the claim, unless that is nil.
+func Upload(ctx context.Context, c net.Conn, claim *Claim, group messages.GroupID, all []messages.Large) error {
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 	for _, value := range all {
-		_ = c.SetDeadline(time.Now().Add(uploadTimeout)) // if this fails, so does the write
-		if err := binary.Write(c, binary.BigEndian, uploadHeader{uint32(group), uint32(len(value.Text))}); err != nil {
-			return err
-		}
-		if _, err := c.Write(value.Text); err != nil {
-			return err
-		}
-		if err := errors.Join(ReadStatus(c)); err != nil {
+		_ = c.SetDeadline(time.Now().Add(uploadTimeout(len(value.Text)))) // if this fails, so does the write
+		if err := upload(c, claim, group, value); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func upload(c net.Conn, claim *Claim, group messages.GroupID, value messages.Large) error {
+	send := func(group uint32, body []byte) error {
+		err := binary.Write(c, binary.BigEndian, uploadHeader{group, uint32(len(body))})
+		if err == nil {
+			_, err = c.Write(body)
+		}
+		return err
+	}
+	if claim != nil {
+		body, err := claim.Encode(messages.BlobsIn(value.Text))
+		if err == nil {
+			err = send(claimGroup, body)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := send(uint32(group), value.Text); err != nil {
+		return err
+	}
+	if err := errors.Join(ReadStatus(c)); err != nil || claim == nil {
+		return err
+	}
+	return claim.ReadReceipts(c, []messages.Reference{value.Reference})
 }
 
 // Uploads receives the large values of worker nodes.
@@ -64,25 +96,51 @@ func NewUploads(r *Router) *Uploads {
 
 // Serve stores the values on a StreamValues connection, and closes the connection. token is the ID
 // of the sender's join token.
-func (u *Uploads) Serve(ctx context.Context, token string, c net.Conn) {
+func (u *Uploads) Serve(ctx context.Context, token string, claims ClaimChecker, c net.Conn) {
 	defer c.Close()
+	var claim *messages.CallClaim
 	for {
 		var h uploadHeader
-		if c.SetDeadline(time.Now().Add(uploadTimeout)) != nil || binary.Read(c, binary.BigEndian, &h) != nil {
+		if c.SetDeadline(time.Now().Add(uploadWait)) != nil || binary.Read(c, binary.BigEndian, &h) != nil {
 			return
 		}
-		if err := u.store(ctx, token, c, h); WriteStatus(c, err) != nil || err != nil {
+		var err error
+		if h.Group == claimGroup {
+			claim, err = ReadClaim(c, uint64(h.Size))
+		} else {
+			err = u.serveValue(ctx, token, claims, claim, c, h)
+		}
+		if err != nil {
 			return
 		}
 	}
 }
 
-func (u *Uploads) store(ctx context.Context, token string, c net.Conn, h uploadHeader) error {
+// serveValue stores one value and responds.
+func (u *Uploads) serveValue(ctx context.Context, token string, claims ClaimChecker, claim *messages.CallClaim, c net.Conn, h uploadHeader) error {
+	ctx, cancel := context.WithTimeout(ctx, uploadTimeout(int(h.Size)))
+	defer cancel()
+	var ref messages.Reference
+	err := u.receive(ctx, token, c, h, func(text []byte) error {
+		group := messages.GroupID(h.Group)
+		if err := claims.Check(ctx, claim, group, messages.Distinct(messages.BlobsIn(text))); err != nil {
+			return err
+		}
+		ref = messages.ReferenceTo(text)
+		return u.router.bringText(ctx, uploader{u.router, token}, group, false, messages.Large{Reference: ref, Text: text})
+	})
+	_ = c.SetWriteDeadline(time.Now().Add(uploadIdle)) // if this fails, so does the write
+	if err = errors.Join(err, WriteStatus(c, err)); err == nil && claim != nil {
+		_, err = c.Write(claims.Receipts(claim, []messages.Reference{ref}))
+	}
+	return err
+}
+
+// receive reads a value within the limits on memory, and passes it to store if it is valid.
+func (u *Uploads) receive(ctx context.Context, token string, c net.Conn, h uploadHeader, store func(text []byte) error) error {
 	if h.Size == 0 || h.Size > messages.MaxValue || h.Group == uint32(messages.Meta) || h.Group > messages.MaxPartitions {
 		return messages.Errorf(messages.Invalid, "store large value", "", "internal error: the upload has an invalid size or destination (%d bytes, Raft group %d)", h.Size, h.Group)
 	}
-	ctx, cancel := context.WithTimeout(ctx, uploadTimeout)
-	defer cancel()
 	stored, _ := u.shares.LoadOrStore(token, semaphore.NewWeighted(maxUploadShare))
 	share := stored.(*semaphore.Weighted)
 	if err := share.Acquire(ctx, int64(h.Size)); err != nil {
@@ -100,7 +158,20 @@ func (u *Uploads) store(ctx context.Context, token string, c net.Conn, h uploadH
 	if !messages.IsJSON(text) || !HasValidHandles(text) { // partitions assume that the proposer has checked this
 		return messages.Errorf(messages.Invalid, "store large value", "", "the value is not JSON")
 	}
-	return u.router.Bring(ctx, messages.GroupID(h.Group), false, []messages.Large{{Reference: messages.ReferenceTo(text), Text: text}})
+	return store(text)
+}
+
+// uploader proposes chunks that count toward the limit of a join token.
+type uploader struct {
+	router *Router
+	token  string
+}
+
+func (u uploader) Propose(ctx context.Context, group messages.GroupID, m proto.Message) (*messages.Reply, *messages.Position, error) {
+	if chunk, ok := m.(*messages.PutChunk); ok && u.router.Level() >= messages.LevelRestrictedPools {
+		chunk.JoinToken = u.token
+	}
+	return u.router.Propose(ctx, group, m)
 }
 
 // HasValidHandles reports whether every byte 0xFF in a worker node's JSON starts a stored handle that

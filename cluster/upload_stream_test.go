@@ -17,8 +17,15 @@ import (
 func uploadConnection(t *testing.T, u *Uploads, token string) net.Conn {
 	worker, server := net.Pipe()
 	t.Cleanup(func() { worker.Close() })
-	go u.Serve(t.Context(), token, server)
+	go u.Serve(t.Context(), token, noChecks{}, server)
 	return worker
+}
+
+// noChecks allows every transfer.
+type noChecks struct{ ClaimChecker }
+
+func (noChecks) Check(context.Context, *messages.CallClaim, messages.GroupID, []messages.Reference) error {
+	return nil
 }
 
 func largeValues(texts ...string) (all []messages.Large) {
@@ -40,7 +47,7 @@ func startUpload(t *testing.T, c net.Conn, size uint32) {
 func TestServerStoresEachUploadUnderItsOwnHash(t *testing.T) {
 	w := newWorld(t, 1, 0)
 	texts := []string{`"equal"`, `"equal"`, `"other"`}
-	if err := Upload(t.Context(), uploadConnection(t, NewUploads(w.nodes["n0"].router), "token"), 1, largeValues(texts...)); err != nil {
+	if err := Upload(t.Context(), uploadConnection(t, NewUploads(w.nodes["n0"].router), "token"), nil, 1, largeValues(texts...)); err != nil {
 		t.Fatal(err)
 	}
 	if len(w.bodies()) != len(texts) {
@@ -57,13 +64,13 @@ func TestServerStoresEachUploadUnderItsOwnHash(t *testing.T) {
 func TestUploadStopsAtTheFirstValueThatIsNotStored(t *testing.T) {
 	w := newWorld(t, 1, 0)
 	u := NewUploads(w.nodes["n0"].router)
-	if err := Upload(t.Context(), uploadConnection(t, u, "token"), 1, largeValues("1", "{", "3")); !errors.Is(err, messages.Invalid) || len(w.bodies()) != 1 {
+	if err := Upload(t.Context(), uploadConnection(t, u, "token"), nil, 1, largeValues("1", "{", "3")); !errors.Is(err, messages.Invalid) || len(w.bodies()) != 1 {
 		t.Errorf("with invalid JSON: stored %d values, and got %v", len(w.bodies()), err)
 	}
 	w.set(func() {
 		w.reply = &messages.Reply{Error: messages.Errorf(messages.Exhausted, "store value", "", "disk is full").Info()}
 	})
-	if err := Upload(t.Context(), uploadConnection(t, u, "token"), 1, largeValues("1", "2")); !errors.Is(err, messages.Exhausted) || len(w.bodies()) != 2 {
+	if err := Upload(t.Context(), uploadConnection(t, u, "token"), nil, 1, largeValues("1", "2")); !errors.Is(err, messages.Exhausted) || len(w.bodies()) != 2 {
 		t.Errorf("with a full disk: proposed %d chunks in all, and got %v", len(w.bodies()), err)
 	}
 }
@@ -90,7 +97,7 @@ func TestUploadExpiresOnlyIfItsSenderIsSilentOrTooSlow(t *testing.T) {
 	}{
 		"each byte renews the deadline": {5, uploadIdle - time.Second, true},
 		"silent":                        {1, uploadIdle + time.Second, false},
-		"too slow":                      {2 * int(uploadTimeout/uploadIdle), uploadIdle - time.Second, false},
+		"too slow":                      {2 * int(uploadWait/uploadIdle), uploadIdle - time.Second, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, 1, 0)
@@ -128,7 +135,7 @@ func TestStalledUploadsBlockOnlyTheirOwnTokenUntilMemoryIsFull(t *testing.T) {
 				}
 			}
 			start := time.Now()
-			if err := Upload(t.Context(), uploadConnection(t, u, "mine"), 1, largeValues("1")); err != nil || time.Since(start) != test.want {
+			if err := Upload(t.Context(), uploadConnection(t, u, "mine"), nil, 1, largeValues("1")); err != nil || time.Since(start) != test.want {
 				t.Errorf("%s: got %v after %v, want success after %v", name, err, time.Since(start), test.want)
 			}
 		})
@@ -142,7 +149,7 @@ func TestUploadToASilentServerEnds(t *testing.T) {
 			defer cancel()
 			c, _ := net.Pipe()
 			start := time.Now()
-			if err := Upload(ctx, c, 1, largeValues("1")); err == nil || time.Since(start) != min(limit, uploadTimeout) {
+			if err := Upload(ctx, c, nil, 1, largeValues("1")); err == nil || time.Since(start) != min(limit, uploadWait) {
 				t.Errorf("with a limit of %v: got %v after %v", limit, err, time.Since(start))
 			}
 		})

@@ -32,16 +32,23 @@ func (r *Router) Bring(ctx context.Context, group messages.GroupID, client bool,
 		}
 	}
 	for _, l := range texts {
-		chunk := func(i uint32) ([]byte, []messages.Reference, error) {
-			from, to := l.Chunk(i)
-			return messages.PackChunk(r.Level(), l.Text[from:to]), messages.ChunkBlobs(l.Text[:from], l.Text[from:to]), nil
-		}
-		if err := putValue(ctx, r, group, l.Reference, client, chunk); err != nil {
+		if err := r.bringText(ctx, r, group, client, l); err != nil {
 			return err
 		}
-		r.recent.add(l.Reference, l.Text)
 	}
 	return nil
+}
+
+func (r *Router) bringText(ctx context.Context, through Proposer, group messages.GroupID, client bool, l messages.Large) error {
+	chunk := func(i uint32) ([]byte, []messages.Reference, error) {
+		from, to := l.Chunk(i)
+		return messages.PackChunk(r.Level(), l.Text[from:to]), messages.ChunkBlobs(l.Text[:from], l.Text[from:to]), nil
+	}
+	err := putValue(ctx, through, group, l.Reference, client, chunk)
+	if err == nil {
+		r.recent.add(l.Reference, l.Text)
+	}
+	return err
 }
 
 // Level is the network's feature level, as far as this node knows.
@@ -87,10 +94,19 @@ func putValue(ctx context.Context, to Proposer, group messages.GroupID, ref mess
 
 // Fetch reads a large value from a replica that has it. Nobody may change it.
 func (r *Router) Fetch(ctx context.Context, group messages.GroupID, ref messages.Reference) ([]byte, error) {
+	return r.FetchFor(ctx, nil, group, ref)
+}
+
+// FetchFor is Fetch for a worker node, which names the call that refers to the value.
+func (r *Router) FetchFor(ctx context.Context, claim *Claim, group messages.GroupID, ref messages.Reference) ([]byte, error) {
+	var call []byte
+	if claim != nil {
+		call = claim.Call.Bytes()
+	}
 	if text := r.recent.get(ref); text != nil {
 		return text, nil
 	}
-	text, err := r.fetch(ctx, group, ref, 0)
+	text, err := r.fetch(ctx, call, group, ref, 0)
 	if err != nil || text != nil {
 		return text, err
 	}
@@ -99,18 +115,18 @@ func (r *Router) Fetch(ctx context.Context, group messages.GroupID, ref messages
 	if err != nil {
 		return nil, err
 	}
-	if text, err = r.fetch(ctx, group, ref, index); err == nil && text == nil {
+	if text, err = r.fetch(ctx, call, group, ref, index); err == nil && text == nil {
 		err = messages.Errorf(messages.NotFound, "fetch large value", fmt.Sprintf("%x", ref.Hash), "the call's data (%d bytes) is no longer stored; the call may have been deleted (partition %d)", ref.Size, group)
 	}
 	return text, err
 }
 
 // fetch gives nothing if the replicas, as of an index, do not have the value.
-func (r *Router) fetch(ctx context.Context, group messages.GroupID, ref messages.Reference, index uint64) ([]byte, error) {
+func (r *Router) fetch(ctx context.Context, call []byte, group messages.GroupID, ref messages.Reference, index uint64) ([]byte, error) {
 	text := make([]byte, 0, ref.Size)
 	for i := uint32(0); i < ref.Chunks(); {
 		response, err := r.Query(ctx, &messages.QueryRequest{Group: uint32(group), Index: index,
-			Query: &messages.QueryRequest_Chunks{Chunks: &messages.ChunksQuery{Hash: ref.Hash[:], First: i, Count: chunksAsked}}})
+			Query: &messages.QueryRequest_Chunks{Chunks: &messages.ChunksQuery{Hash: ref.Hash[:], First: i, Count: chunksAsked, Call: call}}})
 		if err != nil {
 			return nil, err
 		}

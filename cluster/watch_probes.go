@@ -77,5 +77,8 @@ func (k KnownNode) forgetAfter() time.Duration { return max(ForgetAfter, k.LostA
 
 // UnreachableReason returns the status message of a node whose peer port cannot be reached.
 func UnreachableReason(address string) string {
+	if address == messages.TunnelAddress {
+		return "the node's tunnel is not connected"
+	}
 	return "the node's peer port " + address + " cannot be reached"
 }

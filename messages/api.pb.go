@@ -72,7 +72,10 @@ func (x *GetEditionRequest) GetSocket() string {
 type GetEditionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 1 or 2.
-	Edition       uint32 `protobuf:"varint,1,opt,name=edition,proto3" json:"edition,omitempty"`
+	Edition uint32 `protobuf:"varint,1,opt,name=edition,proto3" json:"edition,omitempty"`
+	// In edition 1, the parameters that `convert=True` converts to pandas DataFrames. Each name maps
+	// to the parameter's position, from 0, or to -1 if it can only be passed by name.
+	Tables        map[string]int32 `protobuf:"bytes,2,rep,name=tables,proto3" json:"tables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -112,6 +115,13 @@ func (x *GetEditionResponse) GetEdition() uint32 {
 		return x.Edition
 	}
 	return 0
+}
+
+func (x *GetEditionResponse) GetTables() map[string]int32 {
+	if x != nil {
+		return x.Tables
+	}
+	return nil
 }
 
 type EvaluateRequest struct {
@@ -1189,6 +1199,167 @@ func (x *AnswerRequest) GetAnswerId() string {
 	return ""
 }
 
+type AnswerSocketRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The tags that a call must have, each as `KEY=VALUE`. Required unless `all` is true.
+	Tags []string `protobuf:"bytes,2,rep,name=tags,proto3" json:"tags,omitempty"`
+	// If true, answers all unfinished calls. Use instead of `tags`.
+	All bool `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
+	// The event's name.
+	Event string `protobuf:"bytes,4,opt,name=event,proto3" json:"event,omitempty"`
+	// The answer as JSON. Defaults to `null`.
+	Data *string `protobuf:"bytes,5,opt,name=data,proto3,oneof" json:"data,omitempty"`
+	// If true, refuses the event.
+	Refuse bool `protobuf:"varint,6,opt,name=refuse,proto3" json:"refuse,omitempty"`
+	// The reason for refusing.
+	Reason string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
+	Owner  string `protobuf:"bytes,8,opt,name=owner,proto3" json:"owner,omitempty"`
+	// The answer's idempotency key. If empty, the server generates one.
+	AnswerId      string `protobuf:"bytes,9,opt,name=answer_id,json=answerId,proto3" json:"answer_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerSocketRequest) Reset() {
+	*x = AnswerSocketRequest{}
+	mi := &file_messages_api_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerSocketRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerSocketRequest) ProtoMessage() {}
+
+func (x *AnswerSocketRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerSocketRequest.ProtoReflect.Descriptor instead.
+func (*AnswerSocketRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *AnswerSocketRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *AnswerSocketRequest) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *AnswerSocketRequest) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+func (x *AnswerSocketRequest) GetEvent() string {
+	if x != nil {
+		return x.Event
+	}
+	return ""
+}
+
+func (x *AnswerSocketRequest) GetData() string {
+	if x != nil && x.Data != nil {
+		return *x.Data
+	}
+	return ""
+}
+
+func (x *AnswerSocketRequest) GetRefuse() bool {
+	if x != nil {
+		return x.Refuse
+	}
+	return false
+}
+
+func (x *AnswerSocketRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *AnswerSocketRequest) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *AnswerSocketRequest) GetAnswerId() string {
+	if x != nil {
+		return x.AnswerId
+	}
+	return ""
+}
+
+type AnswerSocketResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The position of the write. The partition may still be delivering the answer.
+	Position      *Position `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerSocketResponse) Reset() {
+	*x = AnswerSocketResponse{}
+	mi := &file_messages_api_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerSocketResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerSocketResponse) ProtoMessage() {}
+
+func (x *AnswerSocketResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerSocketResponse.ProtoReflect.Descriptor instead.
+func (*AnswerSocketResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *AnswerSocketResponse) GetPosition() *Position {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 type GetDemandRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1197,7 +1368,7 @@ type GetDemandRequest struct {
 
 func (x *GetDemandRequest) Reset() {
 	*x = GetDemandRequest{}
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1209,7 +1380,7 @@ func (x *GetDemandRequest) String() string {
 func (*GetDemandRequest) ProtoMessage() {}
 
 func (x *GetDemandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[17]
+	mi := &file_messages_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1222,7 +1393,7 @@ func (x *GetDemandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDemandRequest.ProtoReflect.Descriptor instead.
 func (*GetDemandRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{17}
+	return file_messages_api_proto_rawDescGZIP(), []int{19}
 }
 
 // What the processors and schedulers need, as measured within the last few seconds.
@@ -1238,7 +1409,7 @@ type DemandReport struct {
 
 func (x *DemandReport) Reset() {
 	*x = DemandReport{}
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1250,7 +1421,7 @@ func (x *DemandReport) String() string {
 func (*DemandReport) ProtoMessage() {}
 
 func (x *DemandReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[18]
+	mi := &file_messages_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1263,7 +1434,7 @@ func (x *DemandReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DemandReport.ProtoReflect.Descriptor instead.
 func (*DemandReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{18}
+	return file_messages_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DemandReport) GetProcessors() []*ProcessorDemand {
@@ -1312,7 +1483,7 @@ type ProcessorDemand struct {
 
 func (x *ProcessorDemand) Reset() {
 	*x = ProcessorDemand{}
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1495,7 @@ func (x *ProcessorDemand) String() string {
 func (*ProcessorDemand) ProtoMessage() {}
 
 func (x *ProcessorDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[19]
+	mi := &file_messages_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1508,7 @@ func (x *ProcessorDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProcessorDemand.ProtoReflect.Descriptor instead.
 func (*ProcessorDemand) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{19}
+	return file_messages_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ProcessorDemand) GetProcessor() string {
@@ -1429,7 +1600,7 @@ type SchedulerDemand struct {
 
 func (x *SchedulerDemand) Reset() {
 	*x = SchedulerDemand{}
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1612,7 @@ func (x *SchedulerDemand) String() string {
 func (*SchedulerDemand) ProtoMessage() {}
 
 func (x *SchedulerDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[20]
+	mi := &file_messages_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1625,7 @@ func (x *SchedulerDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchedulerDemand.ProtoReflect.Descriptor instead.
 func (*SchedulerDemand) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{20}
+	return file_messages_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SchedulerDemand) GetScheduler() string {
@@ -1506,7 +1677,7 @@ type QueryMetricsRequest struct {
 
 func (x *QueryMetricsRequest) Reset() {
 	*x = QueryMetricsRequest{}
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1689,7 @@ func (x *QueryMetricsRequest) String() string {
 func (*QueryMetricsRequest) ProtoMessage() {}
 
 func (x *QueryMetricsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[21]
+	mi := &file_messages_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1702,7 @@ func (x *QueryMetricsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryMetricsRequest.ProtoReflect.Descriptor instead.
 func (*QueryMetricsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{21}
+	return file_messages_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *QueryMetricsRequest) GetSockets() []string {
@@ -1589,7 +1760,7 @@ type MetricsReport struct {
 
 func (x *MetricsReport) Reset() {
 	*x = MetricsReport{}
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1601,7 +1772,7 @@ func (x *MetricsReport) String() string {
 func (*MetricsReport) ProtoMessage() {}
 
 func (x *MetricsReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[22]
+	mi := &file_messages_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1614,7 +1785,7 @@ func (x *MetricsReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsReport.ProtoReflect.Descriptor instead.
 func (*MetricsReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{22}
+	return file_messages_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MetricsReport) GetSeries() []*MetricSeries {
@@ -1670,7 +1841,7 @@ type MetricSeries struct {
 
 func (x *MetricSeries) Reset() {
 	*x = MetricSeries{}
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1853,7 @@ func (x *MetricSeries) String() string {
 func (*MetricSeries) ProtoMessage() {}
 
 func (x *MetricSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[23]
+	mi := &file_messages_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1866,7 @@ func (x *MetricSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricSeries.ProtoReflect.Descriptor instead.
 func (*MetricSeries) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{23}
+	return file_messages_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MetricSeries) GetSocket() string {
@@ -1756,7 +1927,7 @@ type MetricPoint struct {
 
 func (x *MetricPoint) Reset() {
 	*x = MetricPoint{}
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1939,7 @@ func (x *MetricPoint) String() string {
 func (*MetricPoint) ProtoMessage() {}
 
 func (x *MetricPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[24]
+	mi := &file_messages_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1952,7 @@ func (x *MetricPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricPoint.ProtoReflect.Descriptor instead.
 func (*MetricPoint) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{24}
+	return file_messages_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MetricPoint) GetAt() int64 {
@@ -1856,7 +2027,7 @@ type Latency struct {
 
 func (x *Latency) Reset() {
 	*x = Latency{}
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1868,7 +2039,7 @@ func (x *Latency) String() string {
 func (*Latency) ProtoMessage() {}
 
 func (x *Latency) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[25]
+	mi := &file_messages_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1881,7 +2052,7 @@ func (x *Latency) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Latency.ProtoReflect.Descriptor instead.
 func (*Latency) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{25}
+	return file_messages_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Latency) GetCount() int64 {
@@ -1939,7 +2110,7 @@ type GetHealthRequest struct {
 
 func (x *GetHealthRequest) Reset() {
 	*x = GetHealthRequest{}
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +2122,7 @@ func (x *GetHealthRequest) String() string {
 func (*GetHealthRequest) ProtoMessage() {}
 
 func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[26]
+	mi := &file_messages_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +2135,7 @@ func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthRequest.ProtoReflect.Descriptor instead.
 func (*GetHealthRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{26}
+	return file_messages_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetHealthRequest) GetSockets() []string {
@@ -1996,7 +2167,7 @@ type HealthReport struct {
 
 func (x *HealthReport) Reset() {
 	*x = HealthReport{}
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2179,7 @@ func (x *HealthReport) String() string {
 func (*HealthReport) ProtoMessage() {}
 
 func (x *HealthReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[27]
+	mi := &file_messages_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2192,7 @@ func (x *HealthReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealthReport.ProtoReflect.Descriptor instead.
 func (*HealthReport) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{27}
+	return file_messages_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HealthReport) GetSockets() []*SocketHealth {
@@ -2067,7 +2238,7 @@ type SocketHealth struct {
 
 func (x *SocketHealth) Reset() {
 	*x = SocketHealth{}
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2250,7 @@ func (x *SocketHealth) String() string {
 func (*SocketHealth) ProtoMessage() {}
 
 func (x *SocketHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[28]
+	mi := &file_messages_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2263,7 @@ func (x *SocketHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketHealth.ProtoReflect.Descriptor instead.
 func (*SocketHealth) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{28}
+	return file_messages_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SocketHealth) GetSocket() string {
@@ -2168,7 +2339,7 @@ type ListMailboxesRequest struct {
 
 func (x *ListMailboxesRequest) Reset() {
 	*x = ListMailboxesRequest{}
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2180,7 +2351,7 @@ func (x *ListMailboxesRequest) String() string {
 func (*ListMailboxesRequest) ProtoMessage() {}
 
 func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[29]
+	mi := &file_messages_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2193,7 +2364,7 @@ func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesRequest.ProtoReflect.Descriptor instead.
 func (*ListMailboxesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{29}
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListMailboxesRequest) GetSocket() string {
@@ -2235,7 +2406,7 @@ type ListMailboxesResponse struct {
 
 func (x *ListMailboxesResponse) Reset() {
 	*x = ListMailboxesResponse{}
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2418,7 @@ func (x *ListMailboxesResponse) String() string {
 func (*ListMailboxesResponse) ProtoMessage() {}
 
 func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[30]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2431,7 @@ func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesResponse.ProtoReflect.Descriptor instead.
 func (*ListMailboxesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{30}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListMailboxesResponse) GetMailboxes() []*Mailbox {
@@ -2312,7 +2483,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2324,7 +2495,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2337,7 +2508,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Mailbox) GetKey() string {
@@ -2449,7 +2620,7 @@ type UpdateMailboxRequest struct {
 
 func (x *UpdateMailboxRequest) Reset() {
 	*x = UpdateMailboxRequest{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2632,7 @@ func (x *UpdateMailboxRequest) String() string {
 func (*UpdateMailboxRequest) ProtoMessage() {}
 
 func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2645,7 @@ func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMailboxRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *UpdateMailboxRequest) GetSocket() string {
@@ -2540,7 +2711,7 @@ type ListActorsRequest struct {
 
 func (x *ListActorsRequest) Reset() {
 	*x = ListActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2552,7 +2723,7 @@ func (x *ListActorsRequest) String() string {
 func (*ListActorsRequest) ProtoMessage() {}
 
 func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2565,7 +2736,7 @@ func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsRequest.ProtoReflect.Descriptor instead.
 func (*ListActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListActorsRequest) GetClass() string {
@@ -2617,7 +2788,7 @@ type ListActorsResponse struct {
 
 func (x *ListActorsResponse) Reset() {
 	*x = ListActorsResponse{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2629,7 +2800,7 @@ func (x *ListActorsResponse) String() string {
 func (*ListActorsResponse) ProtoMessage() {}
 
 func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2642,7 +2813,7 @@ func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsResponse.ProtoReflect.Descriptor instead.
 func (*ListActorsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListActorsResponse) GetActors() []*ActorInfo {
@@ -2677,7 +2848,7 @@ type GetActorRequest struct {
 
 func (x *GetActorRequest) Reset() {
 	*x = GetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2689,7 +2860,7 @@ func (x *GetActorRequest) String() string {
 func (*GetActorRequest) ProtoMessage() {}
 
 func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2702,7 +2873,7 @@ func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActorRequest.ProtoReflect.Descriptor instead.
 func (*GetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetActorRequest) GetClass() string {
@@ -2747,7 +2918,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2759,7 +2930,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2772,7 +2943,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -2838,7 +3009,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2850,7 +3021,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2863,7 +3034,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -2915,7 +3086,7 @@ type ActorInfo struct {
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2927,7 +3098,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2940,7 +3111,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -3029,7 +3200,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3041,7 +3212,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3054,7 +3225,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -3100,7 +3271,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3283,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3296,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -3162,7 +3333,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3174,7 +3345,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3187,7 +3358,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -3259,7 +3430,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3271,7 +3442,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3284,7 +3455,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -3420,6 +3591,453 @@ func (x *Journal) GetUnread() []*TurnInput {
 	return nil
 }
 
+type GetRecordingRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The call's ID.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The first turn to return. Turns are numbered from 1. If negative, no turns are returned.
+	FromTurn      int32 `protobuf:"varint,2,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRecordingRequest) Reset() {
+	*x = GetRecordingRequest{}
+	mi := &file_messages_api_proto_msgTypes[45]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRecordingRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRecordingRequest) ProtoMessage() {}
+
+func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[45]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
+func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
+}
+
+func (x *GetRecordingRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *GetRecordingRequest) GetFromTurn() int32 {
+	if x != nil {
+		return x.FromTurn
+	}
+	return 0
+}
+
+// A Recording contains what a worker received to run a call, and the call's outcome.
+type Recording struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The call, with its arguments and its result. A durable call has the arguments of its latest
+	// round.
+	Call *CallInfo `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	// The processor's name.
+	Processor string `protobuf:"bytes,2,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The function's name in its module or app.
+	Function string `protobuf:"bytes,3,opt,name=function,proto3" json:"function,omitempty"`
+	// The code that the call ran or is pinned to. For other calls, it is the code that serves. If the
+	// earlier code is no longer stored, it is the code that serves with the call's commit.
+	Code *Code `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
+	// Whether the call stays on its commit when other code is deployed.
+	Pinned bool `protobuf:"varint,5,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	// The last checkpoint as JSON. Empty if there is none.
+	Checkpoint string `protobuf:"bytes,6,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
+	// For a method, the actor's state as a JSON object. Empty if the actor has none.
+	State string `protobuf:"bytes,7,opt,name=state,proto3" json:"state,omitempty"`
+	// Whether the method has completed, and `state` is the actor's current state instead of the one
+	// that the method saw.
+	LaterState bool `protobuf:"varint,8,opt,name=later_state,json=laterState,proto3" json:"later_state,omitempty"`
+	// A page of a durable call's turns, including their large values.
+	Turns []*Turn `protobuf:"bytes,9,rep,name=turns,proto3" json:"turns,omitempty"`
+	// The number of the turn that starts the next page, or 0 on the last page.
+	NextTurn uint32 `protobuf:"varint,10,opt,name=next_turn,json=nextTurn,proto3" json:"next_turn,omitempty"`
+	// On the last page, the turn that a durable call has started but not committed. Unset if there is
+	// none.
+	OpenTurn *Turn `protobuf:"bytes,11,opt,name=open_turn,json=openTurn,proto3" json:"open_turn,omitempty"`
+	// The seed of a durable call's random values.
+	Seed []byte `protobuf:"bytes,12,opt,name=seed,proto3" json:"seed,omitempty"`
+	// The number of times that the function has restarted itself with `continue_as_new`.
+	Round uint32 `protobuf:"varint,13,opt,name=round,proto3" json:"round,omitempty"`
+	// The version of the replay rules. 0 means 1.
+	Version uint32 `protobuf:"varint,14,opt,name=version,proto3" json:"version,omitempty"`
+	// The interpreter that ran the first turn, such as `python 3.11`.
+	Runtime       string `protobuf:"bytes,15,opt,name=runtime,proto3" json:"runtime,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Recording) Reset() {
+	*x = Recording{}
+	mi := &file_messages_api_proto_msgTypes[46]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Recording) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Recording) ProtoMessage() {}
+
+func (x *Recording) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[46]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Recording.ProtoReflect.Descriptor instead.
+func (*Recording) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
+}
+
+func (x *Recording) GetCall() *CallInfo {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Recording) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *Recording) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+func (x *Recording) GetCode() *Code {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+func (x *Recording) GetPinned() bool {
+	if x != nil {
+		return x.Pinned
+	}
+	return false
+}
+
+func (x *Recording) GetCheckpoint() string {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return ""
+}
+
+func (x *Recording) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *Recording) GetLaterState() bool {
+	if x != nil {
+		return x.LaterState
+	}
+	return false
+}
+
+func (x *Recording) GetTurns() []*Turn {
+	if x != nil {
+		return x.Turns
+	}
+	return nil
+}
+
+func (x *Recording) GetNextTurn() uint32 {
+	if x != nil {
+		return x.NextTurn
+	}
+	return 0
+}
+
+func (x *Recording) GetOpenTurn() *Turn {
+	if x != nil {
+		return x.OpenTurn
+	}
+	return nil
+}
+
+func (x *Recording) GetSeed() []byte {
+	if x != nil {
+		return x.Seed
+	}
+	return nil
+}
+
+func (x *Recording) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *Recording) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *Recording) GetRuntime() string {
+	if x != nil {
+		return x.Runtime
+	}
+	return ""
+}
+
+type GetRecordedProcessorRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name or ID.
+	Processor     string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetRecordedProcessorRequest) Reset() {
+	*x = GetRecordedProcessorRequest{}
+	mi := &file_messages_api_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetRecordedProcessorRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetRecordedProcessorRequest) ProtoMessage() {}
+
+func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
+func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *GetRecordedProcessorRequest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+// A RecordedProcessor describes how a processor's workers load its code.
+type RecordedProcessor struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The code that serves. An override has its source code only if the caller may view the
+	// processor's code.
+	Code *Code `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
+	// When that code replaced other code, in Unix microseconds. 0 if it did not, or if the time is
+	// not stored.
+	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	// The prefix of the names of an app's sockets, including its dot.
+	AppPrefix string `protobuf:"bytes,4,opt,name=app_prefix,json=appPrefix,proto3" json:"app_prefix,omitempty"`
+	// The environment variables that are not secret, each as `VARIABLE=VALUE`. Empty unless the caller
+	// may read the processor.
+	Env []string `protobuf:"bytes,5,rep,name=env,proto3" json:"env,omitempty"`
+	// The names of the environment variables that secrets provide. Empty unless the caller may read
+	// the processor.
+	Secrets       []string          `protobuf:"bytes,6,rep,name=secrets,proto3" json:"secrets,omitempty"`
+	Sockets       []*RecordedSocket `protobuf:"bytes,7,rep,name=sockets,proto3" json:"sockets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedProcessor) Reset() {
+	*x = RecordedProcessor{}
+	mi := &file_messages_api_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedProcessor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedProcessor) ProtoMessage() {}
+
+func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
+func (*RecordedProcessor) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *RecordedProcessor) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RecordedProcessor) GetCode() *Code {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+func (x *RecordedProcessor) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *RecordedProcessor) GetAppPrefix() string {
+	if x != nil {
+		return x.AppPrefix
+	}
+	return ""
+}
+
+func (x *RecordedProcessor) GetEnv() []string {
+	if x != nil {
+		return x.Env
+	}
+	return nil
+}
+
+func (x *RecordedProcessor) GetSecrets() []string {
+	if x != nil {
+		return x.Secrets
+	}
+	return nil
+}
+
+func (x *RecordedProcessor) GetSockets() []*RecordedSocket {
+	if x != nil {
+		return x.Sockets
+	}
+	return nil
+}
+
+type RecordedSocket struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The function's name in its module or app.
+	Function string       `protobuf:"bytes,2,opt,name=function,proto3" json:"function,omitempty"`
+	Kind     FunctionKind `protobuf:"varint,3,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
+	// Whether the function has been removed from the code that serves.
+	Retired       bool `protobuf:"varint,4,opt,name=retired,proto3" json:"retired,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedSocket) Reset() {
+	*x = RecordedSocket{}
+	mi := &file_messages_api_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedSocket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedSocket) ProtoMessage() {}
+
+func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
+func (*RecordedSocket) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *RecordedSocket) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *RecordedSocket) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+func (x *RecordedSocket) GetKind() FunctionKind {
+	if x != nil {
+		return x.Kind
+	}
+	return FunctionKind_FUNCTION_PLAIN
+}
+
+func (x *RecordedSocket) GetRetired() bool {
+	if x != nil {
+		return x.Retired
+	}
+	return false
+}
+
 type ItemsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The call's ID.
@@ -3434,7 +4052,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3446,7 +4064,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3459,7 +4077,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -3497,7 +4115,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3509,7 +4127,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3522,7 +4140,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -3558,7 +4176,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3570,7 +4188,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3583,7 +4201,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -3649,7 +4267,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3661,7 +4279,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3674,7 +4292,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -3822,7 +4440,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3834,7 +4452,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3847,7 +4465,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -3930,7 +4548,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3942,7 +4560,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3955,7 +4573,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -4073,7 +4691,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4085,7 +4703,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4098,7 +4716,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -4149,7 +4767,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4161,7 +4779,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4174,7 +4792,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -4212,7 +4830,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4224,7 +4842,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4237,7 +4855,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -4271,7 +4889,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4283,7 +4901,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4296,7 +4914,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -4332,7 +4950,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4344,7 +4962,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4357,7 +4975,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SendResult) GetId() string {
@@ -4413,7 +5031,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4425,7 +5043,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4438,7 +5056,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -4470,7 +5088,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4482,7 +5100,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4495,7 +5113,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *WaitItem) GetId() string {
@@ -4529,7 +5147,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4541,7 +5159,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4554,7 +5172,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -4578,7 +5196,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4590,7 +5208,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4603,7 +5221,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -4651,7 +5269,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4663,7 +5281,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4676,7 +5294,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -4749,7 +5367,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4761,7 +5379,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4774,7 +5392,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -4817,7 +5435,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4829,7 +5447,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4842,7 +5460,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -4874,7 +5492,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4886,7 +5504,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4899,7 +5517,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -4943,7 +5561,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4955,7 +5573,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4968,7 +5586,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -5028,7 +5646,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5040,7 +5658,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5053,7 +5671,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Gate) GetSocket() string {
@@ -5131,7 +5749,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5143,7 +5761,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5156,7 +5774,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -5206,7 +5824,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5218,7 +5836,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5231,7 +5849,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -5267,7 +5885,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5279,7 +5897,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5292,7 +5910,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -5340,7 +5958,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5352,7 +5970,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5365,7 +5983,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -5396,7 +6014,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5408,7 +6026,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5421,7 +6039,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -5473,7 +6091,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5485,7 +6103,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5498,7 +6116,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -5541,7 +6159,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5553,7 +6171,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5566,7 +6184,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -5614,7 +6232,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5626,7 +6244,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5639,7 +6257,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -5663,7 +6281,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5675,7 +6293,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5688,7 +6306,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -5809,7 +6427,8 @@ type CallInfo struct {
 	// export traces.
 	TraceId string `protobuf:"bytes,70,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
 	// Why the call is waiting outside its mailbox: `delayed` (it is not due yet), `follower` (it will
-	// share another call's outcome) or `suspended` (a durable function is waiting). Empty otherwise.
+	// share another call's outcome), `suspended` (a durable function is waiting) or `ask` (it waits for
+	// a reply). Empty otherwise.
 	Held string `protobuf:"bytes,80,opt,name=held,proto3" json:"held,omitempty"`
 	// For a delayed call, when it is or was due, in Unix microseconds.
 	NotBefore int64        `protobuf:"varint,81,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
@@ -5818,8 +6437,12 @@ type CallInfo struct {
 	MailboxKey string `protobuf:"bytes,83,opt,name=mailbox_key,json=mailboxKey,proto3" json:"mailbox_key,omitempty"`
 	// For a follower, the ID of the call whose outcome it shares.
 	Leader string `protobuf:"bytes,84,opt,name=leader,proto3" json:"leader,omitempty"`
-	// For a generator, the number of yielded values that have been stored.
+	// For an ask, the ID of the durable call that received it.
+	Asked string `protobuf:"bytes,150,opt,name=asked,proto3" json:"asked,omitempty"`
+	// The number of yielded or emitted items that have been stored.
 	Items uint64 `protobuf:"varint,85,opt,name=items,proto3" json:"items,omitempty"`
+	// For a step of a durable function, the step's name. `parent` is then the function's call.
+	StepName string `protobuf:"bytes,140,opt,name=step_name,json=stepName,proto3" json:"step_name,omitempty"`
 	// Why a durable call cannot continue. Empty unless it is stalled.
 	Stalled string `protobuf:"bytes,86,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	// Whether a user has paused the durable call.
@@ -5844,7 +6467,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5856,7 +6479,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5869,7 +6492,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CallInfo) GetId() string {
@@ -6215,11 +6838,25 @@ func (x *CallInfo) GetLeader() string {
 	return ""
 }
 
+func (x *CallInfo) GetAsked() string {
+	if x != nil {
+		return x.Asked
+	}
+	return ""
+}
+
 func (x *CallInfo) GetItems() uint64 {
 	if x != nil {
 		return x.Items
 	}
 	return 0
+}
+
+func (x *CallInfo) GetStepName() string {
+	if x != nil {
+		return x.StepName
+	}
+	return ""
 }
 
 func (x *CallInfo) GetStalled() string {
@@ -6297,7 +6934,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6309,7 +6946,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6322,7 +6959,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -6371,7 +7008,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6383,7 +7020,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6396,7 +7033,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -6434,7 +7071,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6446,7 +7083,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6459,7 +7096,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -6506,7 +7143,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6518,7 +7155,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6531,7 +7168,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -6552,7 +7189,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6564,7 +7201,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6577,7 +7214,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -6610,7 +7247,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6622,7 +7259,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6635,7 +7272,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -6676,7 +7313,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6688,7 +7325,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6701,7 +7338,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -6723,7 +7360,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6735,7 +7372,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6748,7 +7385,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -6779,7 +7416,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6791,7 +7428,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6804,7 +7441,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -6838,7 +7475,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6850,7 +7487,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6863,7 +7500,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -6890,7 +7527,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6902,7 +7539,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6915,7 +7552,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Redriven) GetId() string {
@@ -6956,7 +7593,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6968,7 +7605,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6981,7 +7618,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -7001,7 +7638,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7013,7 +7650,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7026,7 +7663,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -7082,14 +7719,16 @@ type ListCallsRequest struct {
 	// If true, lists only durable calls that are stalled.
 	Stalled bool `protobuf:"varint,19,opt,name=stalled,proto3" json:"stalled,omitempty"`
 	// Lists only calls that have all of these tags, each as `KEY=VALUE`.
-	Tags          []string `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`
+	Tags []string `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`
+	// With `awaiting` and `durable`, ignores the events to which the function replies.
+	Approvals     bool `protobuf:"varint,150,opt,name=approvals,proto3" json:"approvals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7101,7 +7740,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7114,7 +7753,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -7257,6 +7896,13 @@ func (x *ListCallsRequest) GetTags() []string {
 	return nil
 }
 
+func (x *ListCallsRequest) GetApprovals() bool {
+	if x != nil {
+		return x.Approvals
+	}
+	return false
+}
+
 // A filter that limits a list to the calls that a user has permission to read. Only nodes set it.
 type Sight struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -7278,7 +7924,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7290,7 +7936,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7303,7 +7949,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Sight) GetOwner() string {
@@ -7362,7 +8008,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7374,7 +8020,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7387,7 +8033,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -7465,7 +8111,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7477,7 +8123,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7490,7 +8136,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -7591,7 +8237,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7603,7 +8249,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7616,7 +8262,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -7667,7 +8313,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7679,7 +8325,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7692,7 +8338,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -7714,7 +8360,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7726,7 +8372,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7739,7 +8385,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -7765,7 +8411,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7777,7 +8423,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7790,7 +8436,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -7822,14 +8468,16 @@ type UpdateRequest struct {
 	OldPassword string `protobuf:"bytes,21,opt,name=old_password,json=oldPassword,proto3" json:"old_password,omitempty"`
 	// If true, deploys new code even if it removes an actor class. The state of that class's actors
 	// is deleted.
-	Force         bool `protobuf:"varint,22,opt,name=force,proto3" json:"force,omitempty"`
+	Force bool `protobuf:"varint,22,opt,name=force,proto3" json:"force,omitempty"`
+	// If true, deploys new code without a canary.
+	SkipCanary    bool `protobuf:"varint,210,opt,name=skip_canary,json=skipCanary,proto3" json:"skip_canary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7841,7 +8489,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7854,7 +8502,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -7920,6 +8568,13 @@ func (x *UpdateRequest) GetForce() bool {
 	return false
 }
 
+func (x *UpdateRequest) GetSkipCanary() bool {
+	if x != nil {
+		return x.SkipCanary
+	}
+	return false
+}
+
 type DeleteRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
@@ -7936,7 +8591,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7948,7 +8603,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7961,7 +8616,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -8008,7 +8663,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8020,7 +8675,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8033,7 +8688,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -8089,14 +8744,17 @@ type ObjectResponse struct {
 	// has `pins`.
 	Pinned bool `protobuf:"varint,240,opt,name=pinned,proto3" json:"pinned,omitempty"`
 	// The IDs of the workflows that were cancelled by deleting a user. Set by Delete.
-	Cancelled     []string `protobuf:"bytes,22,rep,name=cancelled,proto3" json:"cancelled,omitempty"`
+	Cancelled []string `protobuf:"bytes,22,rep,name=cancelled,proto3" json:"cancelled,omitempty"`
+	// The outcomes of calls since a processor's canary started. Set by Get, unless the processor's
+	// partition is unavailable.
+	Canary        *CanaryCounts `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8108,7 +8766,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8121,7 +8779,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -8201,6 +8859,13 @@ func (x *ObjectResponse) GetCancelled() []string {
 	return nil
 }
 
+func (x *ObjectResponse) GetCanary() *CanaryCounts {
+	if x != nil {
+		return x.Canary
+	}
+	return nil
+}
+
 type ListRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
@@ -8219,7 +8884,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8231,7 +8896,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8244,7 +8909,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -8297,7 +8962,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8309,7 +8974,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8322,7 +8987,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -8357,18 +9022,24 @@ type ControlRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The processor's name or ID.
 	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
-	// One of `start`, `stop`, `pause`, `resume` or `restart`.
+	// One of `start`, `stop`, `pause`, `resume`, `restart` or `rollback`. A rollback ends a pending
+	// update, or else pins the code that served before.
 	Action string `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`
 	// If true, a restart deploys new code even if it removes an actor class. The state of that
 	// class's actors is deleted.
-	Force         bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Force bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
+	// If true, a restart deploys new code without a canary.
+	SkipCanary bool `protobuf:"varint,210,opt,name=skip_canary,json=skipCanary,proto3" json:"skip_canary,omitempty"`
+	// If true and a restart starts a canary for a module without `manageSockets`, the socket settings
+	// that the new code declares are applied when the canary is promoted.
+	FollowSettings bool `protobuf:"varint,211,opt,name=follow_settings,json=followSettings,proto3" json:"follow_settings,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8380,7 +9051,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8393,7 +9064,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -8417,6 +9088,20 @@ func (x *ControlRequest) GetForce() bool {
 	return false
 }
 
+func (x *ControlRequest) GetSkipCanary() bool {
+	if x != nil {
+		return x.SkipCanary
+	}
+	return false
+}
+
+func (x *ControlRequest) GetFollowSettings() bool {
+	if x != nil {
+		return x.FollowSettings
+	}
+	return false
+}
+
 type InspectRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The repository, git reference and module to read. The module defaults to the code that the
@@ -8432,7 +9117,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8444,7 +9129,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8457,7 +9142,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -8489,7 +9174,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8501,7 +9186,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8514,7 +9199,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -8563,7 +9248,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8575,7 +9260,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8588,7 +9273,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Project) GetFile() string {
@@ -8624,14 +9309,22 @@ type ListSchedulesRequest struct {
 	// The socket's name or ID. If empty, lists all schedules.
 	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
 	// The number of upcoming ticks to return. The default is 1 and the maximum is 100.
-	Next          int32 `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
+	Next int32 `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
+	// If true, the response also has a page of named schedules.
+	Named bool `protobuf:"varint,3,opt,name=named,proto3" json:"named,omitempty"`
+	// Returns only the named schedule with this name. It needs `socket`.
+	Name string `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	// The maximum number of named schedules in the page. The default is 100.
+	Rows int32 `protobuf:"varint,5,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `next_page_token` of the previous response.
+	PageToken     string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8643,7 +9336,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8656,7 +9349,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -8673,17 +9366,48 @@ func (x *ListSchedulesRequest) GetNext() int32 {
 	return 0
 }
 
+func (x *ListSchedulesRequest) GetNamed() bool {
+	if x != nil {
+		return x.Named
+	}
+	return false
+}
+
+func (x *ListSchedulesRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ListSchedulesRequest) GetRows() int32 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *ListSchedulesRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
 type ListSchedulesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The schedules, sorted by socket name.
-	Schedules     []*ScheduleInfo `protobuf:"bytes,1,rep,name=schedules,proto3" json:"schedules,omitempty"`
+	// The sockets' own schedules, sorted by socket name, and then the named schedules. Only the first
+	// page has the former.
+	Schedules []*ScheduleInfo `protobuf:"bytes,1,rep,name=schedules,proto3" json:"schedules,omitempty"`
+	// Empty if there are no more named schedules.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8695,7 +9419,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8708,7 +9432,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -8716,6 +9440,384 @@ func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
 		return x.Schedules
 	}
 	return nil
+}
+
+func (x *ListSchedulesResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+type SetScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The schedule's name, of up to 100 bytes.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// A cron expression. Set either this or `interval`.
+	Cron string `protobuf:"bytes,3,opt,name=cron,proto3" json:"cron,omitempty"`
+	// The time zone of `cron`. The default is UTC.
+	Timezone string `protobuf:"bytes,4,opt,name=timezone,proto3" json:"timezone,omitempty"`
+	// The interval in milliseconds. It must be a whole number of seconds.
+	Interval int64 `protobuf:"varint,5,opt,name=interval,proto3" json:"interval,omitempty"`
+	// `queue` (the default), or `skip` to skip a tick while the previous call has not completed.
+	Overlap string `protobuf:"bytes,6,opt,name=overlap,proto3" json:"overlap,omitempty"`
+	// The arguments as JSON, as in `RunRequest`. Without any arguments, a function that has a
+	// positional parameter receives the time of the tick.
+	Data *string `protobuf:"bytes,7,opt,name=data,proto3,oneof" json:"data,omitempty"`
+	// Positional arguments, each encoded as JSON. Use instead of `data`.
+	Positional []string `protobuf:"bytes,8,rep,name=positional,proto3" json:"positional,omitempty"`
+	// Named arguments, each encoded as JSON. Use instead of `data`.
+	Named map[string]string `protobuf:"bytes,9,rep,name=named,proto3" json:"named,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The keys of `named`, in the order in which a function with `**kwargs` should receive them.
+	Order         []string `protobuf:"bytes,10,rep,name=order,proto3" json:"order,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetScheduleRequest) Reset() {
+	*x = SetScheduleRequest{}
+	mi := &file_messages_api_proto_msgTypes[114]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetScheduleRequest) ProtoMessage() {}
+
+func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[114]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
+func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
+}
+
+func (x *SetScheduleRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *SetScheduleRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetScheduleRequest) GetCron() string {
+	if x != nil {
+		return x.Cron
+	}
+	return ""
+}
+
+func (x *SetScheduleRequest) GetTimezone() string {
+	if x != nil {
+		return x.Timezone
+	}
+	return ""
+}
+
+func (x *SetScheduleRequest) GetInterval() int64 {
+	if x != nil {
+		return x.Interval
+	}
+	return 0
+}
+
+func (x *SetScheduleRequest) GetOverlap() string {
+	if x != nil {
+		return x.Overlap
+	}
+	return ""
+}
+
+func (x *SetScheduleRequest) GetData() string {
+	if x != nil && x.Data != nil {
+		return *x.Data
+	}
+	return ""
+}
+
+func (x *SetScheduleRequest) GetPositional() []string {
+	if x != nil {
+		return x.Positional
+	}
+	return nil
+}
+
+func (x *SetScheduleRequest) GetNamed() map[string]string {
+	if x != nil {
+		return x.Named
+	}
+	return nil
+}
+
+func (x *SetScheduleRequest) GetOrder() []string {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+type PauseScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The schedule's name.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// True pauses the schedule, and false resumes it.
+	Paused        bool `protobuf:"varint,3,opt,name=paused,proto3" json:"paused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PauseScheduleRequest) Reset() {
+	*x = PauseScheduleRequest{}
+	mi := &file_messages_api_proto_msgTypes[115]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PauseScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PauseScheduleRequest) ProtoMessage() {}
+
+func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[115]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
+func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
+}
+
+func (x *PauseScheduleRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *PauseScheduleRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PauseScheduleRequest) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+type DeleteScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The schedule's name.
+	Name          string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteScheduleRequest) Reset() {
+	*x = DeleteScheduleRequest{}
+	mi := &file_messages_api_proto_msgTypes[116]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteScheduleRequest) ProtoMessage() {}
+
+func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[116]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
+func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
+}
+
+func (x *DeleteScheduleRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *DeleteScheduleRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type BackfillScheduleRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name or ID.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The schedule's name. If empty, the socket's own schedule is used.
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The start of the period, inclusive, in Unix microseconds.
+	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	// The end of the period, exclusive, in Unix microseconds. If it is 0 or in the future, the period
+	// ends now.
+	Until         int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackfillScheduleRequest) Reset() {
+	*x = BackfillScheduleRequest{}
+	mi := &file_messages_api_proto_msgTypes[117]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackfillScheduleRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackfillScheduleRequest) ProtoMessage() {}
+
+func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[117]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
+func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
+}
+
+func (x *BackfillScheduleRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *BackfillScheduleRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BackfillScheduleRequest) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *BackfillScheduleRequest) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+type BackfillScheduleResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of ticks in the period. The limit is 10,000.
+	Ticks int32 `protobuf:"varint,1,opt,name=ticks,proto3" json:"ticks,omitempty"`
+	// The number of calls that were created. The other ticks already had a call.
+	Calls         int32 `protobuf:"varint,2,opt,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackfillScheduleResponse) Reset() {
+	*x = BackfillScheduleResponse{}
+	mi := &file_messages_api_proto_msgTypes[118]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackfillScheduleResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackfillScheduleResponse) ProtoMessage() {}
+
+func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[118]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
+func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
+}
+
+func (x *BackfillScheduleResponse) GetTicks() int32 {
+	if x != nil {
+		return x.Ticks
+	}
+	return 0
+}
+
+func (x *BackfillScheduleResponse) GetCalls() int32 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
 }
 
 // The settings and state of a schedule.
@@ -8752,14 +9854,22 @@ type ScheduleInfo struct {
 	Reason string `protobuf:"bytes,15,opt,name=reason,proto3" json:"reason,omitempty"`
 	// An error message if `data` does not match the parameters of the deployed function. Ticks are
 	// skipped until the mismatch is fixed.
-	Misfit        string `protobuf:"bytes,16,opt,name=misfit,proto3" json:"misfit,omitempty"`
+	Misfit string `protobuf:"bytes,16,opt,name=misfit,proto3" json:"misfit,omitempty"`
+	// The schedule's name. Empty for the socket's own schedule.
+	Name string `protobuf:"bytes,17,opt,name=name,proto3" json:"name,omitempty"`
+	// The user who owns a named schedule and its calls.
+	Owner string `protobuf:"bytes,18,opt,name=owner,proto3" json:"owner,omitempty"`
+	// The positional arguments of a named schedule, as a JSON array. Empty if there are none.
+	Args string `protobuf:"bytes,19,opt,name=args,proto3" json:"args,omitempty"`
+	// The named arguments of a named schedule, as a JSON object. Empty if there are none.
+	Kwargs        string `protobuf:"bytes,20,opt,name=kwargs,proto3" json:"kwargs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8771,7 +9881,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8784,7 +9894,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -8899,6 +10009,34 @@ func (x *ScheduleInfo) GetMisfit() string {
 	return ""
 }
 
+func (x *ScheduleInfo) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ScheduleInfo) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *ScheduleInfo) GetArgs() string {
+	if x != nil {
+		return x.Args
+	}
+	return ""
+}
+
+func (x *ScheduleInfo) GetKwargs() string {
+	if x != nil {
+		return x.Kwargs
+	}
+	return ""
+}
+
 // Selects the sockets that match all of the specified filters.
 type TopologyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -8938,7 +10076,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8950,7 +10088,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8963,7 +10101,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -9071,7 +10209,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9083,7 +10221,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9096,7 +10234,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -9164,7 +10302,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9176,7 +10314,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9189,7 +10327,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -9339,7 +10477,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9351,7 +10489,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9364,7 +10502,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -9435,7 +10573,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9447,7 +10585,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9460,7 +10598,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -9506,7 +10644,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9518,7 +10656,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9531,7 +10669,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 type NetworkInfo struct {
@@ -9563,13 +10701,15 @@ type NetworkInfo struct {
 	LevelDue int64 `protobuf:"varint,15,opt,name=level_due,json=levelDue,proto3" json:"level_due,omitempty"`
 	// The number of added partitions that are not ready yet. They are not listed in `groups`.
 	PendingPartitions uint32 `protobuf:"varint,100,opt,name=pending_partitions,json=pendingPartitions,proto3" json:"pending_partitions,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The progress of the continuous backup. It is absent if the network has none.
+	Backup        *BackupStatus `protobuf:"bytes,240,opt,name=backup,proto3" json:"backup,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9581,7 +10721,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9594,7 +10734,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -9709,6 +10849,13 @@ func (x *NetworkInfo) GetPendingPartitions() uint32 {
 	return 0
 }
 
+func (x *NetworkInfo) GetBackup() *BackupStatus {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
+}
+
 type GroupInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The Raft group's number. Group 0 is the meta group.
@@ -9740,7 +10887,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9752,7 +10899,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9765,7 +10912,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -9869,7 +11016,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9881,7 +11028,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9894,7 +11041,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -9949,7 +11096,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9961,7 +11108,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9974,7 +11121,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Explanation) GetId() string {
@@ -10113,7 +11260,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10125,7 +11272,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10138,7 +11285,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -10200,7 +11347,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10212,7 +11359,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10225,7 +11372,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Notice) GetChannel() string {
@@ -10338,7 +11485,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10350,7 +11497,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10363,7 +11510,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -10390,7 +11537,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10402,7 +11549,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10415,7 +11562,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -10444,7 +11591,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10456,7 +11603,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10469,7 +11616,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -10515,7 +11662,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10527,7 +11674,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10540,7 +11687,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -10599,7 +11746,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10611,7 +11758,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10624,7 +11771,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -10667,7 +11814,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10679,7 +11826,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10692,7 +11839,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -10752,7 +11899,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10764,7 +11911,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10777,7 +11924,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -10814,7 +11961,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10826,7 +11973,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10839,7 +11986,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -10866,7 +12013,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10878,7 +12025,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10891,7 +12038,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -10918,7 +12065,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10930,7 +12077,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10943,7 +12090,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -10961,7 +12108,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10973,7 +12120,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10986,7 +12133,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 type ResumeRequest struct {
@@ -10997,7 +12144,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11009,7 +12156,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11022,7 +12169,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 type FinishUpgradeRequest struct {
@@ -11033,7 +12180,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11045,7 +12192,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11058,7 +12205,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 type LoginRequest struct {
@@ -11081,7 +12228,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11093,7 +12240,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11106,7 +12253,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -11159,7 +12306,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11171,7 +12318,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11184,7 +12331,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -11200,7 +12347,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11212,7 +12359,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11225,7 +12372,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -11255,7 +12402,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11267,7 +12414,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11280,7 +12427,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -11314,7 +12461,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11326,7 +12473,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11339,7 +12486,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Credential) GetToken() string {
@@ -11378,7 +12525,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11390,7 +12537,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11403,7 +12550,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 type Identity struct {
@@ -11430,7 +12577,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11442,7 +12589,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11455,7 +12602,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Identity) GetUser() string {
@@ -11528,7 +12675,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11540,7 +12687,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11553,7 +12700,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -11589,7 +12736,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11601,7 +12748,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11614,7 +12761,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -11661,7 +12808,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11673,7 +12820,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11686,7 +12833,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -11742,7 +12889,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11754,7 +12901,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11767,7 +12914,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -11796,7 +12943,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11808,7 +12955,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11821,7 +12968,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -11846,7 +12993,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11858,7 +13005,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11871,7 +13018,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -11896,7 +13043,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11908,7 +13055,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11921,7 +13068,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -11981,7 +13128,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11993,7 +13140,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12006,7 +13153,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -12050,7 +13197,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12062,7 +13209,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12075,7 +13222,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -12112,7 +13259,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12124,7 +13271,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12137,7 +13284,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -12193,7 +13340,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12205,7 +13352,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12218,7 +13365,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -12243,7 +13390,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12255,7 +13402,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12268,7 +13415,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 type RotateResponse struct {
@@ -12283,7 +13430,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12295,7 +13442,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12308,7 +13455,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -12335,7 +13482,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12347,7 +13494,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12360,7 +13507,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -12382,7 +13529,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12394,7 +13541,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12407,7 +13554,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -12436,7 +13583,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12448,7 +13595,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12461,7 +13608,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -12487,7 +13634,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12499,7 +13646,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12512,7 +13659,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -12534,7 +13681,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12546,7 +13693,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12559,7 +13706,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -12586,7 +13733,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12598,7 +13745,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12611,7 +13758,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -12643,7 +13790,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12655,7 +13802,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12668,7 +13815,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -12754,7 +13901,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12766,7 +13913,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12779,7 +13926,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -12907,7 +14054,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12919,7 +14066,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12932,7 +14079,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -12966,7 +14113,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12978,7 +14125,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12991,7 +14138,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -13030,7 +14177,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13042,7 +14189,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13055,7 +14202,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -13077,7 +14224,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13089,7 +14236,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13102,7 +14249,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -13162,7 +14309,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13174,7 +14321,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13187,7 +14334,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -13253,7 +14400,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13265,7 +14412,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13278,7 +14425,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -13315,7 +14462,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13327,7 +14474,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13340,7 +14487,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -13378,7 +14525,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13390,7 +14537,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13403,7 +14550,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -13454,7 +14601,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13466,7 +14613,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13479,7 +14626,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -13557,7 +14704,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13569,7 +14716,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13582,7 +14729,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -13650,7 +14797,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13662,7 +14809,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13675,7 +14822,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -13748,7 +14895,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13760,7 +14907,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13773,7 +14920,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -13809,7 +14956,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13821,7 +14968,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13834,7 +14981,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -13865,7 +15012,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13877,7 +15024,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13890,7 +15037,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -13922,7 +15069,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13934,7 +15081,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13947,7 +15094,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 type DescribeResponse struct {
@@ -13959,7 +15106,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13971,7 +15118,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13984,7 +15131,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -14006,7 +15153,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14018,7 +15165,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14031,7 +15178,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *TableInfo) GetName() string {
@@ -14070,7 +15217,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14082,7 +15229,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14095,7 +15242,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -14136,7 +15283,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14148,7 +15295,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14161,7 +15308,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -14184,7 +15331,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14196,7 +15343,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14209,7 +15356,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -14247,7 +15394,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14259,7 +15406,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14272,7 +15419,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -14318,7 +15465,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14330,7 +15477,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14343,7 +15490,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -14410,7 +15557,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14422,7 +15569,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14435,7 +15582,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 type ListFlowsResponse struct {
@@ -14449,7 +15596,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14461,7 +15608,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14474,7 +15621,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -14509,7 +15656,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14521,7 +15668,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14534,7 +15681,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -14585,7 +15732,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14597,7 +15744,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14610,7 +15757,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -14637,7 +15784,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14649,7 +15796,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14662,7 +15809,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -14682,7 +15829,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14694,7 +15841,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14707,7 +15854,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -14730,7 +15877,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14742,7 +15889,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14755,7 +15902,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Commit) GetHash() string {
@@ -14803,7 +15950,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14815,7 +15962,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14828,7 +15975,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -14869,7 +16016,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14881,7 +16028,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14894,7 +16041,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -14920,7 +16067,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14932,7 +16079,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14945,7 +16092,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -14986,7 +16133,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14998,7 +16145,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15011,7 +16158,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -15029,7 +16176,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15041,7 +16188,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15054,7 +16201,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 type ListRepositoriesResponse struct {
@@ -15067,7 +16214,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15079,7 +16226,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15092,7 +16239,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -15112,7 +16259,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15124,7 +16271,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15137,7 +16284,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -15155,7 +16302,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15167,7 +16314,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15180,7 +16327,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 type ListVersionsRequest struct {
@@ -15194,7 +16341,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15206,7 +16353,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15219,7 +16366,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -15246,7 +16393,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15258,7 +16405,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15271,7 +16418,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -15292,7 +16439,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15304,7 +16451,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15317,7 +16464,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -15348,7 +16495,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15360,7 +16507,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15373,7 +16520,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -15407,7 +16554,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15419,7 +16566,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15432,7 +16579,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -15452,7 +16599,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15464,7 +16611,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15477,7 +16624,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -15504,7 +16651,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15516,7 +16663,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15529,7 +16676,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -15568,7 +16715,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15580,7 +16727,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15593,7 +16740,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -15680,7 +16827,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15692,7 +16839,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15705,7 +16852,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *BlobShare) GetName() string {
@@ -15742,9 +16889,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"\x12messages/api.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\"+\n" +
 	"\x11GetEditionRequest\x12\x16\n" +
-	"\x06socket\x18\x01 \x01(\tR\x06socket\".\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\"\xaa\x01\n" +
 	"\x12GetEditionResponse\x12\x18\n" +
-	"\aedition\x18\x01 \x01(\rR\aedition\"\x93\x02\n" +
+	"\aedition\x18\x01 \x01(\rR\aedition\x12?\n" +
+	"\x06tables\x18\x02 \x03(\v2'.flow.v1.GetEditionResponse.TablesEntryR\x06tables\x1a9\n" +
+	"\vTablesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x93\x02\n" +
 	"\x0fEvaluateRequest\x12\x1e\n" +
 	"\n" +
 	"expression\x18\x01 \x01(\tR\n" +
@@ -15832,7 +16983,20 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05owner\x18\a \x01(\tR\x05owner\x12\x1b\n" +
 	"\tanswer_id\x18\b \x01(\tR\banswerIdB\a\n" +
-	"\x05_data\"\x12\n" +
+	"\x05_data\"\xee\x01\n" +
+	"\x13AnswerSocketRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04tags\x18\x02 \x03(\tR\x04tags\x12\x10\n" +
+	"\x03all\x18\x03 \x01(\bR\x03all\x12\x14\n" +
+	"\x05event\x18\x04 \x01(\tR\x05event\x12\x17\n" +
+	"\x04data\x18\x05 \x01(\tH\x00R\x04data\x88\x01\x01\x12\x16\n" +
+	"\x06refuse\x18\x06 \x01(\bR\x06refuse\x12\x16\n" +
+	"\x06reason\x18\a \x01(\tR\x06reason\x12\x14\n" +
+	"\x05owner\x18\b \x01(\tR\x05owner\x12\x1b\n" +
+	"\tanswer_id\x18\t \x01(\tR\banswerIdB\a\n" +
+	"\x05_data\"E\n" +
+	"\x14AnswerSocketResponse\x12-\n" +
+	"\bposition\x18\x01 \x01(\v2\x11.flow.v1.PositionR\bposition\"\x12\n" +
 	"\x10GetDemandRequest\"\x82\x01\n" +
 	"\fDemandReport\x128\n" +
 	"\n" +
@@ -16031,7 +17195,46 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rupgrade_error\x18\x10 \x01(\tR\fupgradeError\x12\x19\n" +
 	"\brerun_of\x18\x11 \x01(\tR\arerunOf\x12\x14\n" +
 	"\x05again\x18\x12 \x01(\tR\x05again\x12*\n" +
-	"\x06unread\x18\x13 \x03(\v2\x12.flow.v1.TurnInputR\x06unread\"P\n" +
+	"\x06unread\x18\x13 \x03(\v2\x12.flow.v1.TurnInputR\x06unread\"B\n" +
+	"\x13GetRecordingRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
+	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\"\xca\x03\n" +
+	"\tRecording\x12%\n" +
+	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x1c\n" +
+	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x1a\n" +
+	"\bfunction\x18\x03 \x01(\tR\bfunction\x12!\n" +
+	"\x04code\x18\x04 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x16\n" +
+	"\x06pinned\x18\x05 \x01(\bR\x06pinned\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\x06 \x01(\tR\n" +
+	"checkpoint\x12\x14\n" +
+	"\x05state\x18\a \x01(\tR\x05state\x12\x1f\n" +
+	"\vlater_state\x18\b \x01(\bR\n" +
+	"laterState\x12#\n" +
+	"\x05turns\x18\t \x03(\v2\r.flow.v1.TurnR\x05turns\x12\x1b\n" +
+	"\tnext_turn\x18\n" +
+	" \x01(\rR\bnextTurn\x12*\n" +
+	"\topen_turn\x18\v \x01(\v2\r.flow.v1.TurnR\bopenTurn\x12\x12\n" +
+	"\x04seed\x18\f \x01(\fR\x04seed\x12\x14\n" +
+	"\x05round\x18\r \x01(\rR\x05round\x12\x18\n" +
+	"\aversion\x18\x0e \x01(\rR\aversion\x12\x18\n" +
+	"\aruntime\x18\x0f \x01(\tR\aruntime\";\n" +
+	"\x1bGetRecordedProcessorRequest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"\xde\x01\n" +
+	"\x11RecordedProcessor\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12!\n" +
+	"\x04code\x18\x02 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x1d\n" +
+	"\n" +
+	"app_prefix\x18\x04 \x01(\tR\tappPrefix\x12\x10\n" +
+	"\x03env\x18\x05 \x03(\tR\x03env\x12\x18\n" +
+	"\asecrets\x18\x06 \x03(\tR\asecrets\x121\n" +
+	"\asockets\x18\a \x03(\v2\x17.flow.v1.RecordedSocketR\asockets\"\x85\x01\n" +
+	"\x0eRecordedSocket\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\bfunction\x18\x02 \x01(\tR\bfunction\x12)\n" +
+	"\x04kind\x18\x03 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x18\n" +
+	"\aretired\x18\x04 \x01(\bR\aretired\"P\n" +
 	"\fItemsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x18\n" +
@@ -16210,7 +17413,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rCancelledCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\x84\r\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xb9\r\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -16270,8 +17473,10 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04kind\x18R \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x1f\n" +
 	"\vmailbox_key\x18S \x01(\tR\n" +
 	"mailboxKey\x12\x16\n" +
-	"\x06leader\x18T \x01(\tR\x06leader\x12\x14\n" +
-	"\x05items\x18U \x01(\x04R\x05items\x12\x18\n" +
+	"\x06leader\x18T \x01(\tR\x06leader\x12\x15\n" +
+	"\x05asked\x18\x96\x01 \x01(\tR\x05asked\x12\x14\n" +
+	"\x05items\x18U \x01(\x04R\x05items\x12\x1c\n" +
+	"\tstep_name\x18\x8c\x01 \x01(\tR\bstepName\x12\x18\n" +
 	"\astalled\x18V \x01(\tR\astalled\x12\x16\n" +
 	"\x06paused\x18W \x01(\bR\x06paused\x12\x14\n" +
 	"\x05cause\x18d \x01(\tR\x05cause\x12\x12\n" +
@@ -16331,7 +17536,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fDropDeadRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\",\n" +
 	"\x10DropDeadResponse\x12\x18\n" +
-	"\adropped\x18\x01 \x03(\tR\adropped\"\xa3\x04\n" +
+	"\adropped\x18\x01 \x03(\tR\adropped\"\xc2\x04\n" +
 	"\x10ListCallsRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06states\x18\x02 \x03(\tR\x06states\x12\x1e\n" +
@@ -16356,7 +17561,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04name\x18\x11 \x01(\tR\x04name\x12\x18\n" +
 	"\adurable\x18\x12 \x01(\bR\adurable\x12\x18\n" +
 	"\astalled\x18\x13 \x01(\bR\astalled\x12\x12\n" +
-	"\x04tags\x18n \x03(\tR\x04tags\"\x9b\x01\n" +
+	"\x04tags\x18n \x03(\tR\x04tags\x12\x1d\n" +
+	"\tapprovals\x18\x96\x01 \x01(\bR\tapprovals\"\x9b\x01\n" +
 	"\x05Sight\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x18\n" +
@@ -16398,7 +17604,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05calls\x18\x01 \x03(\v2\x11.flow.v1.CallInfoR\x05calls\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\"8\n" +
 	"\rCreateRequest\x12'\n" +
-	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\"\xa4\x02\n" +
+	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\"\xc6\x02\n" +
 	"\rUpdateRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
@@ -16409,7 +17615,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vexpect_code\x18\x14 \x01(\tH\x00R\n" +
 	"expectCode\x88\x01\x01\x12!\n" +
 	"\fold_password\x18\x15 \x01(\tR\voldPassword\x12\x14\n" +
-	"\x05force\x18\x16 \x01(\bR\x05forceB\x0e\n" +
+	"\x05force\x18\x16 \x01(\bR\x05force\x12 \n" +
+	"\vskip_canary\x18\xd2\x01 \x01(\bR\n" +
+	"skipCanaryB\x0e\n" +
 	"\f_expect_code\"y\n" +
 	"\rDeleteRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
@@ -16421,7 +17629,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
 	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\x12\x13\n" +
-	"\x04pins\x18\xf0\x01 \x01(\bR\x04pins\"\xfb\x02\n" +
+	"\x04pins\x18\xf0\x01 \x01(\bR\x04pins\"\xab\x03\n" +
 	"\x0eObjectResponse\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12-\n" +
 	"\bposition\x18\x02 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
@@ -16434,7 +17642,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"held_bytes\x18\x15 \x01(\x03R\theldBytes\x12\x17\n" +
 	"\x06pinned\x18\xf0\x01 \x01(\bR\x06pinned\x12\x1c\n" +
-	"\tcancelled\x18\x16 \x03(\tR\tcancelled\"\xa4\x01\n" +
+	"\tcancelled\x18\x16 \x03(\tR\tcancelled\x12.\n" +
+	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\"\xa4\x01\n" +
 	"\vListRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x05R\x04rows\x12\x1d\n" +
@@ -16446,11 +17655,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aobjects\x18\x01 \x03(\v2\x0f.flow.v1.ObjectR\aobjects\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12&\n" +
-	"\x05as_of\x18\x04 \x01(\v2\x11.flow.v1.PositionR\x04asOf\"\\\n" +
+	"\x05as_of\x18\x04 \x01(\v2\x11.flow.v1.PositionR\x04asOf\"\xa8\x01\n" +
 	"\x0eControlRequest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x14\n" +
-	"\x05force\x18\x03 \x01(\bR\x05force\"R\n" +
+	"\x05force\x18\x03 \x01(\bR\x05force\x12 \n" +
+	"\vskip_canary\x18\xd2\x01 \x01(\bR\n" +
+	"skipCanary\x12(\n" +
+	"\x0ffollow_settings\x18\xd3\x01 \x01(\bR\x0efollowSettings\"R\n" +
 	"\x0eInspectRequest\x120\n" +
 	"\tprocessor\x18\x01 \x01(\v2\x12.flow.v1.ProcessorR\tprocessor\x12\x0e\n" +
 	"\x02of\x18\x02 \x01(\tR\x02of\"\xa9\x01\n" +
@@ -16464,12 +17676,52 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06module\x18\x02 \x01(\tR\x06module\x12\x10\n" +
 	"\x03app\x18\x03 \x01(\tR\x03app\x12\x18\n" +
-	"\aedition\x18\x04 \x01(\rR\aedition\"B\n" +
+	"\aedition\x18\x04 \x01(\rR\aedition\"\x9f\x01\n" +
 	"\x14ListSchedulesRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\x05R\x04next\"L\n" +
+	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x14\n" +
+	"\x05named\x18\x03 \x01(\bR\x05named\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\x12\x12\n" +
+	"\x04rows\x18\x05 \x01(\x05R\x04rows\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x06 \x01(\tR\tpageToken\"t\n" +
 	"\x15ListSchedulesResponse\x123\n" +
-	"\tschedules\x18\x01 \x03(\v2\x15.flow.v1.ScheduleInfoR\tschedules\"\x80\x03\n" +
+	"\tschedules\x18\x01 \x03(\v2\x15.flow.v1.ScheduleInfoR\tschedules\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xf6\x02\n" +
+	"\x12SetScheduleRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
+	"\x04cron\x18\x03 \x01(\tR\x04cron\x12\x1a\n" +
+	"\btimezone\x18\x04 \x01(\tR\btimezone\x12\x1a\n" +
+	"\binterval\x18\x05 \x01(\x03R\binterval\x12\x18\n" +
+	"\aoverlap\x18\x06 \x01(\tR\aoverlap\x12\x17\n" +
+	"\x04data\x18\a \x01(\tH\x00R\x04data\x88\x01\x01\x12\x1e\n" +
+	"\n" +
+	"positional\x18\b \x03(\tR\n" +
+	"positional\x12<\n" +
+	"\x05named\x18\t \x03(\v2&.flow.v1.SetScheduleRequest.NamedEntryR\x05named\x12\x14\n" +
+	"\x05order\x18\n" +
+	" \x03(\tR\x05order\x1a8\n" +
+	"\n" +
+	"NamedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
+	"\x05_data\"Z\n" +
+	"\x14PauseScheduleRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06paused\x18\x03 \x01(\bR\x06paused\"C\n" +
+	"\x15DeleteScheduleRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"q\n" +
+	"\x17BackfillScheduleRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\"F\n" +
+	"\x18BackfillScheduleResponse\x12\x14\n" +
+	"\x05ticks\x18\x01 \x01(\x05R\x05ticks\x12\x14\n" +
+	"\x05calls\x18\x02 \x01(\x05R\x05calls\"\xd6\x03\n" +
 	"\fScheduleInfo\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x12\n" +
@@ -16487,7 +17739,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05calls\x18\r \x01(\x04R\x05calls\x12\x18\n" +
 	"\askipped\x18\x0e \x01(\x04R\askipped\x12\x16\n" +
 	"\x06reason\x18\x0f \x01(\tR\x06reason\x12\x16\n" +
-	"\x06misfit\x18\x10 \x01(\tR\x06misfit\"\xcc\x02\n" +
+	"\x06misfit\x18\x10 \x01(\tR\x06misfit\x12\x12\n" +
+	"\x04name\x18\x11 \x01(\tR\x04name\x12\x14\n" +
+	"\x05owner\x18\x12 \x01(\tR\x05owner\x12\x12\n" +
+	"\x04args\x18\x13 \x01(\tR\x04args\x12\x16\n" +
+	"\x06kwargs\x18\x14 \x01(\tR\x06kwargs\"\xcc\x02\n" +
 	"\x0fTopologyRequest\x12\x16\n" +
 	"\x06around\x18\x01 \x01(\tR\x06around\x12\x14\n" +
 	"\x05depth\x18\x02 \x01(\x05R\x05depth\x12\x1c\n" +
@@ -16546,7 +17802,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
 	"\x06target\x18\x04 \x01(\tR\x06target\x12\x1a\n" +
 	"\bargument\x18\x05 \x01(\tR\bargument\"\x13\n" +
-	"\x11GetNetworkRequest\"\xfc\x03\n" +
+	"\x11GetNetworkRequest\"\xac\x04\n" +
 	"\vNetworkInfo\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -16565,7 +17821,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06paused\x18\r \x01(\bR\x06paused\x12\x1b\n" +
 	"\tbackup_at\x18\x0e \x01(\x03R\bbackupAt\x12\x1b\n" +
 	"\tlevel_due\x18\x0f \x01(\x03R\blevelDue\x12-\n" +
-	"\x12pending_partitions\x18d \x01(\rR\x11pendingPartitions\"\xf2\x02\n" +
+	"\x12pending_partitions\x18d \x01(\rR\x11pendingPartitions\x12.\n" +
+	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\"\xf2\x02\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -17022,7 +18279,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04Logs\x12\x14.flow.v1.LogsRequest\x1a\x15.flow.v1.LogsResponse\x125\n" +
 	"\x06Follow\x12\x16.flow.v1.FollowRequest\x1a\x11.flow.v1.LogPiece0\x01\x12E\n" +
 	"\n" +
-	"GetEdition\x12\x1a.flow.v1.GetEditionRequest\x1a\x1b.flow.v1.GetEditionResponse2\x94\f\n" +
+	"GetEdition\x12\x1a.flow.v1.GetEditionRequest\x1a\x1b.flow.v1.GetEditionResponse2\xc0\x0e\n" +
 	"\aObjects\x129\n" +
 	"\x06Create\x12\x16.flow.v1.CreateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
 	"\x06Update\x12\x16.flow.v1.UpdateRequest\x1a\x17.flow.v1.ObjectResponse\x129\n" +
@@ -17032,7 +18289,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05Watch\x12\x13.flow.v1.GetRequest\x1a\x17.flow.v1.ObjectResponse0\x01\x12;\n" +
 	"\aControl\x12\x17.flow.v1.ControlRequest\x1a\x17.flow.v1.ObjectResponse\x12<\n" +
 	"\aInspect\x12\x17.flow.v1.InspectRequest\x1a\x18.flow.v1.InspectResponse\x12N\n" +
-	"\rListSchedules\x12\x1d.flow.v1.ListSchedulesRequest\x1a\x1e.flow.v1.ListSchedulesResponse\x12?\n" +
+	"\rListSchedules\x12\x1d.flow.v1.ListSchedulesRequest\x1a\x1e.flow.v1.ListSchedulesResponse\x12A\n" +
+	"\vSetSchedule\x12\x1b.flow.v1.SetScheduleRequest\x1a\x15.flow.v1.ScheduleInfo\x12E\n" +
+	"\rPauseSchedule\x12\x1d.flow.v1.PauseScheduleRequest\x1a\x15.flow.v1.ScheduleInfo\x12G\n" +
+	"\x0eDeleteSchedule\x12\x1e.flow.v1.DeleteScheduleRequest\x1a\x15.flow.v1.ScheduleInfo\x12W\n" +
+	"\x10BackfillSchedule\x12 .flow.v1.BackfillScheduleRequest\x1a!.flow.v1.BackfillScheduleResponse\x12?\n" +
 	"\bTopology\x12\x18.flow.v1.TopologyRequest\x1a\x19.flow.v1.TopologyResponse\x12>\n" +
 	"\n" +
 	"GetNetwork\x12\x1a.flow.v1.GetNetworkRequest\x1a\x14.flow.v1.NetworkInfo\x12B\n" +
@@ -17070,12 +18331,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04Join\x12\x14.flow.v1.JoinRequest\x1a\x15.flow.v1.JoinResponse\x12B\n" +
 	"\tListAudit\x12\x19.flow.v1.ListAuditRequest\x1a\x1a.flow.v1.ListAuditResponse\x129\n" +
 	"\x06Rotate\x12\x16.flow.v1.RotateRequest\x1a\x17.flow.v1.RotateResponse\x12K\n" +
-	"\fCheckClosing\x12\x1c.flow.v1.CheckClosingRequest\x1a\x1d.flow.v1.CheckClosingResponse2\xc9\x04\n" +
+	"\fCheckClosing\x12\x1c.flow.v1.CheckClosingRequest\x1a\x1d.flow.v1.CheckClosingResponse2\xce\x05\n" +
 	"\tWorkflows\x127\n" +
 	"\x05Rerun\x12\x15.flow.v1.RerunRequest\x1a\x17.flow.v1.SubmitResponse\x121\n" +
 	"\x05Pause\x12\x15.flow.v1.SteerRequest\x1a\x11.flow.v1.CallInfo\x122\n" +
 	"\x06Resume\x12\x15.flow.v1.SteerRequest\x1a\x11.flow.v1.CallInfo\x123\n" +
-	"\x06Answer\x12\x16.flow.v1.AnswerRequest\x1a\x11.flow.v1.CallInfo\x12:\n" +
+	"\x06Answer\x12\x16.flow.v1.AnswerRequest\x1a\x11.flow.v1.CallInfo\x126\n" +
+	"\x03Ask\x12\x16.flow.v1.AnswerRequest\x1a\x17.flow.v1.SubmitResponse\x12K\n" +
+	"\fAnswerSocket\x12\x1c.flow.v1.AnswerSocketRequest\x1a\x1d.flow.v1.AnswerSocketResponse\x12:\n" +
 	"\vGetQuestion\x12\x18.flow.v1.QuestionRequest\x1a\x11.flow.v1.Question\x129\n" +
 	"\x03Get\x12\x1b.flow.v1.GetWorkflowRequest\x1a\x15.flow.v1.WorkflowInfo\x123\n" +
 	"\x05Check\x12\x13.flow.v1.RunRequest\x1a\x15.flow.v1.WorkflowInfo\x12<\n" +
@@ -17092,7 +18355,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06Delete\x12\x1b.flow.v1.DeleteActorRequest\x1a\x12.flow.v1.ActorInfo2u\n" +
 	"\bJournals\x123\n" +
 	"\x03Get\x12\x1a.flow.v1.GetJournalRequest\x1a\x10.flow.v1.Journal\x124\n" +
-	"\aUpgrade\x12\x17.flow.v1.UpgradeRequest\x1a\x10.flow.v1.Journal2D\n" +
+	"\aUpgrade\x12\x17.flow.v1.UpgradeRequest\x1a\x10.flow.v1.Journal2\x97\x01\n" +
+	"\n" +
+	"Recordings\x127\n" +
+	"\x03Get\x12\x1c.flow.v1.GetRecordingRequest\x1a\x12.flow.v1.Recording\x12P\n" +
+	"\fGetProcessor\x12$.flow.v1.GetRecordedProcessorRequest\x1a\x1a.flow.v1.RecordedProcessor2D\n" +
 	"\n" +
 	"Generators\x126\n" +
 	"\x05Items\x12\x15.flow.v1.ItemsRequest\x1a\x16.flow.v1.ItemsResponse2\x87\x02\n" +
@@ -17121,588 +18388,633 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 216)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 230)
 var file_messages_api_proto_goTypes = []any{
-	(*GetEditionRequest)(nil),        // 0: flow.v1.GetEditionRequest
-	(*GetEditionResponse)(nil),       // 1: flow.v1.GetEditionResponse
-	(*EvaluateRequest)(nil),          // 2: flow.v1.EvaluateRequest
-	(*EvaluateResponse)(nil),         // 3: flow.v1.EvaluateResponse
-	(*ConvertRequest)(nil),           // 4: flow.v1.ConvertRequest
-	(*ConvertResponse)(nil),          // 5: flow.v1.ConvertResponse
-	(*GetWorkflowRequest)(nil),       // 6: flow.v1.GetWorkflowRequest
-	(*WorkflowInfo)(nil),             // 7: flow.v1.WorkflowInfo
-	(*PartInfo)(nil),                 // 8: flow.v1.PartInfo
-	(*QuestionRequest)(nil),          // 9: flow.v1.QuestionRequest
-	(*Question)(nil),                 // 10: flow.v1.Question
-	(*MembersRequest)(nil),           // 11: flow.v1.MembersRequest
-	(*MembersResponse)(nil),          // 12: flow.v1.MembersResponse
-	(*ListMember)(nil),               // 13: flow.v1.ListMember
-	(*RerunRequest)(nil),             // 14: flow.v1.RerunRequest
-	(*SteerRequest)(nil),             // 15: flow.v1.SteerRequest
-	(*AnswerRequest)(nil),            // 16: flow.v1.AnswerRequest
-	(*GetDemandRequest)(nil),         // 17: flow.v1.GetDemandRequest
-	(*DemandReport)(nil),             // 18: flow.v1.DemandReport
-	(*ProcessorDemand)(nil),          // 19: flow.v1.ProcessorDemand
-	(*SchedulerDemand)(nil),          // 20: flow.v1.SchedulerDemand
-	(*QueryMetricsRequest)(nil),      // 21: flow.v1.QueryMetricsRequest
-	(*MetricsReport)(nil),            // 22: flow.v1.MetricsReport
-	(*MetricSeries)(nil),             // 23: flow.v1.MetricSeries
-	(*MetricPoint)(nil),              // 24: flow.v1.MetricPoint
-	(*Latency)(nil),                  // 25: flow.v1.Latency
-	(*GetHealthRequest)(nil),         // 26: flow.v1.GetHealthRequest
-	(*HealthReport)(nil),             // 27: flow.v1.HealthReport
-	(*SocketHealth)(nil),             // 28: flow.v1.SocketHealth
-	(*ListMailboxesRequest)(nil),     // 29: flow.v1.ListMailboxesRequest
-	(*ListMailboxesResponse)(nil),    // 30: flow.v1.ListMailboxesResponse
-	(*Mailbox)(nil),                  // 31: flow.v1.Mailbox
-	(*UpdateMailboxRequest)(nil),     // 32: flow.v1.UpdateMailboxRequest
-	(*ListActorsRequest)(nil),        // 33: flow.v1.ListActorsRequest
-	(*ListActorsResponse)(nil),       // 34: flow.v1.ListActorsResponse
-	(*GetActorRequest)(nil),          // 35: flow.v1.GetActorRequest
-	(*SetActorRequest)(nil),          // 36: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),       // 37: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                // 38: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),             // 39: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),        // 40: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),           // 41: flow.v1.UpgradeRequest
-	(*Journal)(nil),                  // 42: flow.v1.Journal
-	(*ItemsRequest)(nil),             // 43: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),            // 44: flow.v1.ItemsResponse
-	(*Position)(nil),                 // 45: flow.v1.Position
-	(*RunRequest)(nil),               // 46: flow.v1.RunRequest
-	(*SubmitResponse)(nil),           // 47: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),       // 48: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),      // 49: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),              // 50: flow.v1.SendRequest
-	(*SendItem)(nil),                 // 51: flow.v1.SendItem
-	(*SendResponse)(nil),             // 52: flow.v1.SendResponse
-	(*SendResult)(nil),               // 53: flow.v1.SendResult
-	(*WaitRequest)(nil),              // 54: flow.v1.WaitRequest
-	(*WaitItem)(nil),                 // 55: flow.v1.WaitItem
-	(*WaitResponse)(nil),             // 56: flow.v1.WaitResponse
-	(*WaitResult)(nil),               // 57: flow.v1.WaitResult
-	(*PublishRequest)(nil),           // 58: flow.v1.PublishRequest
-	(*PublishResponse)(nil),          // 59: flow.v1.PublishResponse
-	(*PublishedCall)(nil),            // 60: flow.v1.PublishedCall
-	(*StreamRequest)(nil),            // 61: flow.v1.StreamRequest
-	(*StreamResponse)(nil),           // 62: flow.v1.StreamResponse
-	(*Gate)(nil),                     // 63: flow.v1.Gate
-	(*GateInput)(nil),                // 64: flow.v1.GateInput
-	(*ResultRequest)(nil),            // 65: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),           // 66: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),          // 67: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),           // 68: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),        // 69: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),       // 70: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),      // 71: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),            // 72: flow.v1.CancelledCall
-	(*CallInfo)(nil),                 // 73: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),          // 74: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),         // 75: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                 // 76: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),           // 77: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),          // 78: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),         // 79: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),        // 80: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),              // 81: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),       // 82: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),      // 83: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                 // 84: flow.v1.Redriven
-	(*DropDeadRequest)(nil),          // 85: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),         // 86: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),         // 87: flow.v1.ListCallsRequest
-	(*Sight)(nil),                    // 88: flow.v1.Sight
-	(*ListCallsResponse)(nil),        // 89: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),         // 90: flow.v1.FindCallsRequest
-	(*FindCallsResponse)(nil),        // 91: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),           // 92: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),          // 93: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),            // 94: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),            // 95: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),            // 96: flow.v1.DeleteRequest
-	(*GetRequest)(nil),               // 97: flow.v1.GetRequest
-	(*ObjectResponse)(nil),           // 98: flow.v1.ObjectResponse
-	(*ListRequest)(nil),              // 99: flow.v1.ListRequest
-	(*ListResponse)(nil),             // 100: flow.v1.ListResponse
-	(*ControlRequest)(nil),           // 101: flow.v1.ControlRequest
-	(*InspectRequest)(nil),           // 102: flow.v1.InspectRequest
-	(*InspectResponse)(nil),          // 103: flow.v1.InspectResponse
-	(*Project)(nil),                  // 104: flow.v1.Project
-	(*ListSchedulesRequest)(nil),     // 105: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),    // 106: flow.v1.ListSchedulesResponse
-	(*ScheduleInfo)(nil),             // 107: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),          // 108: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),         // 109: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),               // 110: flow.v1.FlowSocket
-	(*SocketFigures)(nil),            // 111: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                 // 112: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),        // 113: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),              // 114: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),                // 115: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),           // 116: flow.v1.ExplainRequest
-	(*Explanation)(nil),              // 117: flow.v1.Explanation
-	(*ListenRequest)(nil),            // 118: flow.v1.ListenRequest
-	(*Notice)(nil),                   // 119: flow.v1.Notice
-	(*LogsRequest)(nil),              // 120: flow.v1.LogsRequest
-	(*LogsResponse)(nil),             // 121: flow.v1.LogsResponse
-	(*AttemptLog)(nil),               // 122: flow.v1.AttemptLog
-	(*LogMark)(nil),                  // 123: flow.v1.LogMark
-	(*FollowRequest)(nil),            // 124: flow.v1.FollowRequest
-	(*LogPiece)(nil),                 // 125: flow.v1.LogPiece
-	(*LogPlace)(nil),                 // 126: flow.v1.LogPlace
-	(*BackupRequest)(nil),            // 127: flow.v1.BackupRequest
-	(*BackupPiece)(nil),              // 128: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),        // 129: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),             // 130: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),            // 131: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),     // 132: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),             // 133: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),           // 134: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),          // 135: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),         // 136: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),               // 137: flow.v1.Credential
-	(*WhoAmIRequest)(nil),            // 138: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                 // 139: flow.v1.Identity
-	(*CanRequest)(nil),               // 140: flow.v1.CanRequest
-	(*CanResponse)(nil),              // 141: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),          // 142: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),      // 143: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),     // 144: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),      // 145: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),     // 146: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                  // 147: flow.v1.Visitor
-	(*ClosingNote)(nil),              // 148: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),         // 149: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),        // 150: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),            // 151: flow.v1.RotateRequest
-	(*RotateResponse)(nil),           // 152: flow.v1.RotateResponse
-	(*InviteRequest)(nil),            // 153: flow.v1.InviteRequest
-	(*Invitation)(nil),               // 154: flow.v1.Invitation
-	(*JoinRequest)(nil),              // 155: flow.v1.JoinRequest
-	(*JoinResponse)(nil),             // 156: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),         // 157: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),        // 158: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                // 159: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                 // 160: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),        // 161: flow.v1.GetHistoryRequest
-	(*History)(nil),                  // 162: flow.v1.History
-	(*GetRatesRequest)(nil),          // 163: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),             // 164: flow.v1.NetworkRates
-	(*Minute)(nil),                   // 165: flow.v1.Minute
-	(*ExportRequest)(nil),            // 166: flow.v1.ExportRequest
-	(*ExportResponse)(nil),           // 167: flow.v1.ExportResponse
-	(*Seen)(nil),                     // 168: flow.v1.Seen
-	(*ComposeRequest)(nil),           // 169: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),              // 170: flow.v1.ComposePlan
-	(*ComposeChange)(nil),            // 171: flow.v1.ComposeChange
-	(*ComposeValue)(nil),             // 172: flow.v1.ComposeValue
-	(*SelectRequest)(nil),            // 173: flow.v1.SelectRequest
-	(*SelectResponse)(nil),           // 174: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),          // 175: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),         // 176: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                // 177: flow.v1.TableInfo
-	(*ColumnInfo)(nil),               // 178: flow.v1.ColumnInfo
-	(*Rates)(nil),                    // 179: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),     // 180: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),              // 181: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                // 182: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),         // 183: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),        // 184: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),            // 185: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),             // 186: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),       // 187: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),      // 188: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                   // 189: flow.v1.Commit
-	(*CommitFilesRequest)(nil),       // 190: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),      // 191: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),    // 192: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),   // 193: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),  // 194: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil), // 195: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),  // 196: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil), // 197: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),      // 198: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),     // 199: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),   // 200: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),             // 201: flow.v1.FunctionText
-	(*ViewPlaces)(nil),               // 202: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                // 203: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),      // 204: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                // 205: flow.v1.BlobUsage
-	(*BlobShare)(nil),                // 206: flow.v1.BlobShare
-	nil,                              // 207: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                              // 208: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                              // 209: flow.v1.PartInfo.CountsEntry
-	nil,                              // 210: flow.v1.SchedulerDemand.DemandEntry
-	nil,                              // 211: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                              // 212: flow.v1.RunRequest.NamedEntry
-	nil,                              // 213: flow.v1.PatchDeadRequest.SetEntry
-	nil,                              // 214: flow.v1.SlotInfo.ResourcesEntry
-	nil,                              // 215: flow.v1.Rates.SocketsEntry
-	(*Turn)(nil),                     // 216: flow.v1.Turn
-	(*TurnInput)(nil),                // 217: flow.v1.TurnInput
-	(*StepPolicy)(nil),               // 218: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                // 219: flow.v1.ErrorInfo
-	(*Arrival)(nil),                  // 220: flow.v1.Arrival
-	(*Failure)(nil),                  // 221: flow.v1.Failure
-	(*Event)(nil),                    // 222: flow.v1.Event
-	(*Arguments)(nil),                // 223: flow.v1.Arguments
-	(*Awaited)(nil),                  // 224: flow.v1.Awaited
-	(*Progress)(nil),                 // 225: flow.v1.Progress
-	(FunctionKind)(0),                // 226: flow.v1.FunctionKind
-	(*Object)(nil),                   // 227: flow.v1.Object
-	(Kind)(0),                        // 228: flow.v1.Kind
-	(*Processor)(nil),                // 229: flow.v1.Processor
-	(*Function)(nil),                 // 230: flow.v1.Function
-	(*Point)(nil),                    // 231: flow.v1.Point
-	(*SinkProgress)(nil),             // 232: flow.v1.SinkProgress
-	(*Audited)(nil),                  // 233: flow.v1.Audited
-	(*SocketPlace)(nil),              // 234: flow.v1.SocketPlace
-	(*SourceFile)(nil),               // 235: flow.v1.SourceFile
-	(*StoredCommit)(nil),             // 236: flow.v1.StoredCommit
-	(*StoredRepository)(nil),         // 237: flow.v1.StoredRepository
+	(*GetEditionRequest)(nil),           // 0: flow.v1.GetEditionRequest
+	(*GetEditionResponse)(nil),          // 1: flow.v1.GetEditionResponse
+	(*EvaluateRequest)(nil),             // 2: flow.v1.EvaluateRequest
+	(*EvaluateResponse)(nil),            // 3: flow.v1.EvaluateResponse
+	(*ConvertRequest)(nil),              // 4: flow.v1.ConvertRequest
+	(*ConvertResponse)(nil),             // 5: flow.v1.ConvertResponse
+	(*GetWorkflowRequest)(nil),          // 6: flow.v1.GetWorkflowRequest
+	(*WorkflowInfo)(nil),                // 7: flow.v1.WorkflowInfo
+	(*PartInfo)(nil),                    // 8: flow.v1.PartInfo
+	(*QuestionRequest)(nil),             // 9: flow.v1.QuestionRequest
+	(*Question)(nil),                    // 10: flow.v1.Question
+	(*MembersRequest)(nil),              // 11: flow.v1.MembersRequest
+	(*MembersResponse)(nil),             // 12: flow.v1.MembersResponse
+	(*ListMember)(nil),                  // 13: flow.v1.ListMember
+	(*RerunRequest)(nil),                // 14: flow.v1.RerunRequest
+	(*SteerRequest)(nil),                // 15: flow.v1.SteerRequest
+	(*AnswerRequest)(nil),               // 16: flow.v1.AnswerRequest
+	(*AnswerSocketRequest)(nil),         // 17: flow.v1.AnswerSocketRequest
+	(*AnswerSocketResponse)(nil),        // 18: flow.v1.AnswerSocketResponse
+	(*GetDemandRequest)(nil),            // 19: flow.v1.GetDemandRequest
+	(*DemandReport)(nil),                // 20: flow.v1.DemandReport
+	(*ProcessorDemand)(nil),             // 21: flow.v1.ProcessorDemand
+	(*SchedulerDemand)(nil),             // 22: flow.v1.SchedulerDemand
+	(*QueryMetricsRequest)(nil),         // 23: flow.v1.QueryMetricsRequest
+	(*MetricsReport)(nil),               // 24: flow.v1.MetricsReport
+	(*MetricSeries)(nil),                // 25: flow.v1.MetricSeries
+	(*MetricPoint)(nil),                 // 26: flow.v1.MetricPoint
+	(*Latency)(nil),                     // 27: flow.v1.Latency
+	(*GetHealthRequest)(nil),            // 28: flow.v1.GetHealthRequest
+	(*HealthReport)(nil),                // 29: flow.v1.HealthReport
+	(*SocketHealth)(nil),                // 30: flow.v1.SocketHealth
+	(*ListMailboxesRequest)(nil),        // 31: flow.v1.ListMailboxesRequest
+	(*ListMailboxesResponse)(nil),       // 32: flow.v1.ListMailboxesResponse
+	(*Mailbox)(nil),                     // 33: flow.v1.Mailbox
+	(*UpdateMailboxRequest)(nil),        // 34: flow.v1.UpdateMailboxRequest
+	(*ListActorsRequest)(nil),           // 35: flow.v1.ListActorsRequest
+	(*ListActorsResponse)(nil),          // 36: flow.v1.ListActorsResponse
+	(*GetActorRequest)(nil),             // 37: flow.v1.GetActorRequest
+	(*SetActorRequest)(nil),             // 38: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),          // 39: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 40: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 41: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 42: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 43: flow.v1.UpgradeRequest
+	(*Journal)(nil),                     // 44: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 45: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 46: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 47: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 48: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 49: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 50: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 51: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 52: flow.v1.Position
+	(*RunRequest)(nil),                  // 53: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 54: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 55: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 56: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 57: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 58: flow.v1.SendItem
+	(*SendResponse)(nil),                // 59: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 60: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 61: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 62: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 63: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 64: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 65: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 66: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 67: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 68: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 69: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 70: flow.v1.Gate
+	(*GateInput)(nil),                   // 71: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 72: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 73: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 74: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 75: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 76: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 77: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 78: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 79: flow.v1.CancelledCall
+	(*CallInfo)(nil),                    // 80: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 81: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 82: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 83: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 84: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 85: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 86: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 87: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 88: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 89: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 90: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 91: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 92: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 93: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 94: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 95: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 96: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 97: flow.v1.FindCallsRequest
+	(*FindCallsResponse)(nil),           // 98: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 99: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 100: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 101: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 102: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 103: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 104: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 105: flow.v1.ObjectResponse
+	(*ListRequest)(nil),                 // 106: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 107: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 108: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 109: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 110: flow.v1.InspectResponse
+	(*Project)(nil),                     // 111: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 112: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 113: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 114: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 115: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 116: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 117: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 118: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 119: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 120: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 121: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 122: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 123: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 124: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 125: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 126: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),                   // 127: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 128: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 129: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 130: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 131: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 132: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 133: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 134: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 135: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 136: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 137: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 138: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 139: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 140: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 141: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 142: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 143: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 144: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 145: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 146: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 147: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 148: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 149: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 150: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 151: flow.v1.Identity
+	(*CanRequest)(nil),                  // 152: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 153: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 154: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),         // 155: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 156: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 157: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 158: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 159: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 160: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 161: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 162: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 163: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 164: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 165: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 166: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 167: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 168: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 169: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 170: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 171: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 172: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 173: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 174: flow.v1.History
+	(*GetRatesRequest)(nil),             // 175: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 176: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 177: flow.v1.Minute
+	(*ExportRequest)(nil),               // 178: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 179: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 180: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 181: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 182: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 183: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 184: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 185: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 186: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 187: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 188: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 189: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 190: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 191: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 192: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 193: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 194: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 195: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 196: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 197: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 198: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 199: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 200: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 201: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 202: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 203: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 204: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 205: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 206: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 207: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 208: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 209: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 210: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 211: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 212: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 213: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 214: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 215: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 216: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 217: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 218: flow.v1.BlobShare
+	nil,                                 // 219: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 220: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 221: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 222: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 223: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 224: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 225: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 226: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 227: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 228: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 229: flow.v1.Rates.SocketsEntry
+	(*Turn)(nil),                        // 230: flow.v1.Turn
+	(*TurnInput)(nil),                   // 231: flow.v1.TurnInput
+	(*Code)(nil),                        // 232: flow.v1.Code
+	(FunctionKind)(0),                   // 233: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 234: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 235: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 236: flow.v1.Arrival
+	(*Failure)(nil),                     // 237: flow.v1.Failure
+	(*Event)(nil),                       // 238: flow.v1.Event
+	(*Arguments)(nil),                   // 239: flow.v1.Arguments
+	(*Awaited)(nil),                     // 240: flow.v1.Awaited
+	(*Progress)(nil),                    // 241: flow.v1.Progress
+	(*Object)(nil),                      // 242: flow.v1.Object
+	(Kind)(0),                           // 243: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 244: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 245: flow.v1.Processor
+	(*Function)(nil),                    // 246: flow.v1.Function
+	(*Point)(nil),                       // 247: flow.v1.Point
+	(*BackupStatus)(nil),                // 248: flow.v1.BackupStatus
+	(*SinkProgress)(nil),                // 249: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 250: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 251: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 252: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 253: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 254: flow.v1.StoredRepository
 }
 var file_messages_api_proto_depIdxs = []int32{
-	207, // 0: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	208, // 1: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	73,  // 2: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
-	8,   // 3: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
-	8,   // 4: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	209, // 5: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
-	13,  // 6: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	19,  // 7: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
-	20,  // 8: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	210, // 9: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	211, // 10: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
-	23,  // 11: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
-	24,  // 12: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
-	24,  // 13: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
-	25,  // 14: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
-	25,  // 15: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
-	28,  // 16: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
-	31,  // 17: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	38,  // 18: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	31,  // 19: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	39,  // 20: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	73,  // 21: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	216, // 22: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	217, // 23: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	217, // 24: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	212, // 25: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	218, // 26: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	45,  // 27: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	218, // 28: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	45,  // 29: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	51,  // 30: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	46,  // 31: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	48,  // 32: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	53,  // 33: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	219, // 34: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	45,  // 35: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	55,  // 36: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	57,  // 37: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	73,  // 38: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	219, // 39: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	60,  // 40: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	45,  // 41: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	46,  // 42: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	61,  // 43: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	73,  // 44: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	219, // 45: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	62,  // 46: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	64,  // 47: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	220, // 48: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	73,  // 49: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	45,  // 50: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	72,  // 51: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	219, // 52: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	221, // 53: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	222, // 54: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	223, // 55: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	45,  // 56: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	224, // 57: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	225, // 58: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	226, // 59: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	218, // 60: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	76,  // 61: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	73,  // 62: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	213, // 63: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	81,  // 64: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	219, // 65: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	84,  // 66: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	219, // 67: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	45,  // 68: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	88,  // 69: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	73,  // 70: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	45,  // 71: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	73,  // 72: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	73,  // 73: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	227, // 74: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	228, // 75: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	227, // 76: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	228, // 77: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	228, // 78: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	45,  // 79: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	227, // 80: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	45,  // 81: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	227, // 82: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	227, // 83: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	63,  // 84: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	228, // 85: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	45,  // 86: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	227, // 87: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	45,  // 88: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	229, // 89: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	230, // 90: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	104, // 91: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	107, // 92: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	110, // 93: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	112, // 94: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	111, // 95: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	117, // 96: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	64,  // 97: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	231, // 98: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	227, // 99: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	115, // 100: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	232, // 101: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	73,  // 102: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	122, // 103: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	123, // 104: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	126, // 105: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	126, // 106: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	73,  // 107: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	123, // 108: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	45,  // 109: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	147, // 110: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	148, // 111: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	148, // 112: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	228, // 113: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	233, // 114: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	159, // 115: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	160, // 116: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	214, // 117: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	165, // 118: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	179, // 119: flow.v1.History.rates:type_name -> flow.v1.Rates
-	168, // 120: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	45,  // 121: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	228, // 122: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	168, // 123: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	171, // 124: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	45,  // 125: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	228, // 126: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	172, // 127: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	177, // 128: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	178, // 129: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	215, // 130: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	182, // 131: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	185, // 132: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	234, // 133: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	189, // 134: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	235, // 135: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	236, // 136: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	237, // 137: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	201, // 138: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	203, // 139: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	231, // 140: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	206, // 141: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	206, // 142: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	46,  // 143: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	46,  // 144: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	48,  // 145: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	50,  // 146: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	54,  // 147: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	58,  // 148: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	61,  // 149: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	65,  // 150: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	66,  // 151: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	68,  // 152: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	87,  // 153: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	90,  // 154: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	92,  // 155: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	69,  // 156: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	70,  // 157: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	74,  // 158: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	180, // 159: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	77,  // 160: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	78,  // 161: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	79,  // 162: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	82,  // 163: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	85,  // 164: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	116, // 165: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	118, // 166: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	120, // 167: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	124, // 168: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	0,   // 169: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	94,  // 170: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	95,  // 171: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	96,  // 172: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	97,  // 173: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	99,  // 174: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	97,  // 175: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	101, // 176: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	102, // 177: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	105, // 178: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	108, // 179: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	113, // 180: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	157, // 181: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	161, // 182: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	163, // 183: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	183, // 184: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	186, // 185: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	187, // 186: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	198, // 187: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	190, // 188: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	192, // 189: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	194, // 190: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	196, // 191: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	200, // 192: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	204, // 193: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	127, // 194: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	129, // 195: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	130, // 196: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	131, // 197: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	132, // 198: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	133, // 199: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	134, // 200: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	136, // 201: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	138, // 202: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	140, // 203: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	142, // 204: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	143, // 205: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	153, // 206: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	155, // 207: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	149, // 208: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	151, // 209: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	145, // 210: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	14,  // 211: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	15,  // 212: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	15,  // 213: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	16,  // 214: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	9,   // 215: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	6,   // 216: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	46,  // 217: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	11,  // 218: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	2,   // 219: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	4,   // 220: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	29,  // 221: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	32,  // 222: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	33,  // 223: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	35,  // 224: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	36,  // 225: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	37,  // 226: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	40,  // 227: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	41,  // 228: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	43,  // 229: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	21,  // 230: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	21,  // 231: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	26,  // 232: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	17,  // 233: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	173, // 234: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	175, // 235: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	166, // 236: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	169, // 237: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	169, // 238: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	73,  // 239: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	47,  // 240: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	49,  // 241: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	52,  // 242: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	56,  // 243: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	59,  // 244: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	62,  // 245: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	73,  // 246: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	67,  // 247: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	73,  // 248: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	89,  // 249: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	91,  // 250: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	93,  // 251: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	73,  // 252: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	71,  // 253: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	75,  // 254: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	181, // 255: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	76,  // 256: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	76,  // 257: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	80,  // 258: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	83,  // 259: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	86,  // 260: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	117, // 261: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	119, // 262: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	121, // 263: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	125, // 264: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	1,   // 265: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	98,  // 266: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	98,  // 267: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	98,  // 268: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	98,  // 269: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	100, // 270: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	98,  // 271: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	98,  // 272: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	103, // 273: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	106, // 274: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	109, // 275: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	114, // 276: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	158, // 277: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	162, // 278: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	164, // 279: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	184, // 280: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	98,  // 281: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	188, // 282: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	199, // 283: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	191, // 284: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	193, // 285: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	195, // 286: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	197, // 287: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	107, // 288: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	205, // 289: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	128, // 290: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	98,  // 291: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	98,  // 292: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	98,  // 293: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	98,  // 294: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	137, // 295: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	135, // 296: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	137, // 297: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	139, // 298: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	141, // 299: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	137, // 300: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	144, // 301: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	154, // 302: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	156, // 303: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	150, // 304: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	152, // 305: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	146, // 306: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	47,  // 307: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	73,  // 308: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	73,  // 309: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	73,  // 310: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	10,  // 311: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	7,   // 312: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	7,   // 313: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	12,  // 314: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	3,   // 315: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	5,   // 316: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	30,  // 317: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	31,  // 318: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	34,  // 319: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	38,  // 320: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	38,  // 321: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	38,  // 322: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	42,  // 323: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	42,  // 324: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	44,  // 325: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	22,  // 326: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	22,  // 327: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	27,  // 328: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	18,  // 329: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	174, // 330: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	176, // 331: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	167, // 332: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	170, // 333: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	170, // 334: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	239, // [239:335] is the sub-list for method output_type
-	143, // [143:239] is the sub-list for method input_type
-	143, // [143:143] is the sub-list for extension type_name
-	143, // [143:143] is the sub-list for extension extendee
-	0,   // [0:143] is the sub-list for field type_name
+	219, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	220, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	221, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	80,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	8,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
+	8,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
+	222, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	13,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
+	52,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	21,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
+	22,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
+	223, // 11: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	224, // 12: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	25,  // 13: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
+	26,  // 14: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
+	26,  // 15: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
+	27,  // 16: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
+	27,  // 17: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
+	30,  // 18: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
+	33,  // 19: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	40,  // 20: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	33,  // 21: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	41,  // 22: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	80,  // 23: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	230, // 24: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	231, // 25: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	231, // 26: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	80,  // 27: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	232, // 28: flow.v1.Recording.code:type_name -> flow.v1.Code
+	230, // 29: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	230, // 30: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	232, // 31: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	49,  // 32: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	233, // 33: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	225, // 34: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	234, // 35: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	52,  // 36: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	234, // 37: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	52,  // 38: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	58,  // 39: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	53,  // 40: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	55,  // 41: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	60,  // 42: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	235, // 43: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	52,  // 44: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	62,  // 45: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	64,  // 46: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	80,  // 47: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	235, // 48: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	67,  // 49: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	52,  // 50: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	53,  // 51: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	68,  // 52: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	80,  // 53: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	235, // 54: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	69,  // 55: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	71,  // 56: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	236, // 57: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	80,  // 58: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	52,  // 59: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	79,  // 60: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	235, // 61: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	237, // 62: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	238, // 63: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	239, // 64: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	52,  // 65: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	240, // 66: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	241, // 67: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	233, // 68: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	234, // 69: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	83,  // 70: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	80,  // 71: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	226, // 72: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	88,  // 73: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	235, // 74: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	91,  // 75: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	235, // 76: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	52,  // 77: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	95,  // 78: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	80,  // 79: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	52,  // 80: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	80,  // 81: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	80,  // 82: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	242, // 83: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	243, // 84: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	242, // 85: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	243, // 86: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	243, // 87: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	52,  // 88: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	242, // 89: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	52,  // 90: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	242, // 91: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	242, // 92: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	70,  // 93: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	244, // 94: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	243, // 95: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	52,  // 96: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	242, // 97: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	52,  // 98: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	245, // 99: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	246, // 100: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	111, // 101: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	119, // 102: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	227, // 103: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	122, // 104: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	124, // 105: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	123, // 106: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	129, // 107: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	71,  // 108: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	247, // 109: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	242, // 110: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	127, // 111: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	248, // 112: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	249, // 113: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	80,  // 114: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	134, // 115: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	135, // 116: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	138, // 117: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	138, // 118: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	80,  // 119: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	135, // 120: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	52,  // 121: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	159, // 122: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	160, // 123: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	160, // 124: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	243, // 125: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	250, // 126: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	171, // 127: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	172, // 128: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	228, // 129: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	177, // 130: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	191, // 131: flow.v1.History.rates:type_name -> flow.v1.Rates
+	180, // 132: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	52,  // 133: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	243, // 134: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	180, // 135: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	183, // 136: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	52,  // 137: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	243, // 138: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	184, // 139: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	189, // 140: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	190, // 141: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	229, // 142: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	194, // 143: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	197, // 144: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	251, // 145: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	201, // 146: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	252, // 147: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	253, // 148: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	254, // 149: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	213, // 150: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	215, // 151: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	247, // 152: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	218, // 153: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	218, // 154: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	53,  // 155: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	53,  // 156: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	55,  // 157: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	57,  // 158: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	61,  // 159: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	65,  // 160: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	68,  // 161: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	72,  // 162: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	73,  // 163: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	75,  // 164: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	94,  // 165: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	97,  // 166: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	99,  // 167: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	76,  // 168: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	77,  // 169: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	81,  // 170: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	192, // 171: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	84,  // 172: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	85,  // 173: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	86,  // 174: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	89,  // 175: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	92,  // 176: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	128, // 177: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	130, // 178: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	132, // 179: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	136, // 180: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 181: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	101, // 182: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	102, // 183: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	103, // 184: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	104, // 185: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	106, // 186: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	104, // 187: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	108, // 188: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	109, // 189: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	112, // 190: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	114, // 191: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	115, // 192: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	116, // 193: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	117, // 194: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	120, // 195: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	125, // 196: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	169, // 197: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	173, // 198: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	175, // 199: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	195, // 200: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	198, // 201: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	199, // 202: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	210, // 203: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	202, // 204: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	204, // 205: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	206, // 206: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	208, // 207: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	212, // 208: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	216, // 209: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	139, // 210: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	141, // 211: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	142, // 212: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	143, // 213: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	144, // 214: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	145, // 215: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	146, // 216: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	148, // 217: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	150, // 218: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	152, // 219: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	154, // 220: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	155, // 221: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	165, // 222: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	167, // 223: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	161, // 224: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	163, // 225: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	157, // 226: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 227: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 228: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 229: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 230: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	16,  // 231: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	17,  // 232: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	9,   // 233: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 234: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	53,  // 235: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 236: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 237: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 238: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	31,  // 239: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	34,  // 240: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	35,  // 241: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	37,  // 242: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	38,  // 243: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	39,  // 244: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	42,  // 245: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	43,  // 246: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	45,  // 247: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	47,  // 248: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	50,  // 249: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	23,  // 250: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	23,  // 251: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	28,  // 252: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	19,  // 253: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	185, // 254: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	187, // 255: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	178, // 256: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	181, // 257: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	181, // 258: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	80,  // 259: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	54,  // 260: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	56,  // 261: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	59,  // 262: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	63,  // 263: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	66,  // 264: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	69,  // 265: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	80,  // 266: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	74,  // 267: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	80,  // 268: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	96,  // 269: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	98,  // 270: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	100, // 271: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	80,  // 272: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	78,  // 273: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	82,  // 274: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	193, // 275: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	83,  // 276: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	83,  // 277: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	87,  // 278: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	90,  // 279: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	93,  // 280: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	129, // 281: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	131, // 282: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	133, // 283: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	137, // 284: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 285: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	105, // 286: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	105, // 287: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	105, // 288: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	105, // 289: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	107, // 290: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	105, // 291: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	105, // 292: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	110, // 293: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	113, // 294: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	119, // 295: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	119, // 296: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	119, // 297: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	118, // 298: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	121, // 299: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	126, // 300: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	170, // 301: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	174, // 302: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	176, // 303: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	196, // 304: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	105, // 305: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	200, // 306: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	211, // 307: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	203, // 308: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	205, // 309: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	207, // 310: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	209, // 311: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	119, // 312: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	217, // 313: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	140, // 314: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	105, // 315: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	105, // 316: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	105, // 317: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	105, // 318: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	149, // 319: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	147, // 320: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	149, // 321: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	151, // 322: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	153, // 323: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	149, // 324: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	156, // 325: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	166, // 326: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	168, // 327: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	162, // 328: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	164, // 329: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	158, // 330: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	54,  // 331: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	80,  // 332: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	80,  // 333: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	80,  // 334: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	54,  // 335: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	18,  // 336: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	10,  // 337: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 338: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 339: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 340: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 341: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 342: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	32,  // 343: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	33,  // 344: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	36,  // 345: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	40,  // 346: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	40,  // 347: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	40,  // 348: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	44,  // 349: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	44,  // 350: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	46,  // 351: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	48,  // 352: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	51,  // 353: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	24,  // 354: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	24,  // 355: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	29,  // 356: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	20,  // 357: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	186, // 358: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	188, // 359: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	179, // 360: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	182, // 361: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	182, // 362: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	259, // [259:363] is the sub-list for method output_type
+	155, // [155:259] is the sub-list for method input_type
+	155, // [155:155] is the sub-list for extension type_name
+	155, // [155:155] is the sub-list for extension extendee
+	0,   // [0:155] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -17714,25 +19026,27 @@ func file_messages_api_proto_init() {
 	file_messages_model_proto_init()
 	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[16].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[29].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[32].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[36].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[37].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[46].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[58].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[73].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[95].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[110].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[164].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[17].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[31].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[34].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[38].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[39].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[53].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[65].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[80].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[102].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[114].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[122].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[176].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   216,
+			NumMessages:   230,
 			NumExtensions: 0,
-			NumServices:   12,
+			NumServices:   13,
 		},
 		GoTypes:           file_messages_api_proto_goTypes,
 		DependencyIndexes: file_messages_api_proto_depIdxs,

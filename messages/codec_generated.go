@@ -325,6 +325,12 @@ func appendChanges(b []byte, m *Changes) []byte {
 	for _, e := range m.Waits {
 		b = appendIn(b, 130, e, appendJournalRef)
 	}
+	if len(m.Items) > 0 {
+		b = wire.Each(b, 140, m.Items)
+	}
+	for _, e := range m.Replies {
+		b = appendIn(b, 150, e, appendAskReply)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -359,6 +365,11 @@ func validChanges(m *Changes) bool {
 	}
 	for _, e := range m.Waits {
 		if !validJournalRef(e) {
+			return false
+		}
+	}
+	for _, e := range m.Replies {
+		if !validAskReply(e) {
 			return false
 		}
 	}
@@ -425,6 +436,16 @@ func appendRequest(b []byte, m *Request) []byte {
 	if m.Policy != nil {
 		b = appendIn(b, 120, m.Policy, appendStepPolicy)
 	}
+	if len(m.Event) > 0 {
+		b = wire.Element(b, 150, m.Event)
+	}
+	if len(m.Path) > 0 {
+		b = wire.Element(b, 151, m.Path)
+	}
+	if m.Refusal != nil {
+		b = wire.Element(b, 152, m.GetRefusal())
+	}
+	b = wire.Flag(b, 153, m.AnyOwner)
 	return append(b, m.unknownFields...)
 }
 
@@ -436,7 +457,7 @@ func validRequest(m *Request) bool {
 		(m.Rejected == nil || validFailure(m.Rejected)) &&
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
-		wire.Valid(m.GetTarget(), m.GetLine(), m.GetSocket(), m.GetName())
+		wire.Valid(m.GetTarget(), m.GetLine(), m.GetSocket(), m.GetName(), m.GetEvent(), m.GetPath(), m.GetRefusal())
 }
 
 func appendReminder(b []byte, m *Reminder) []byte {
@@ -473,6 +494,11 @@ func appendAwaited(b []byte, m *Awaited) []byte {
 	if m.Until != 0 {
 		b = wire.Number(b, 4, m.Until)
 	}
+	b = wire.Flag(b, 5, m.Replies)
+	b = wire.Flag(b, 6, m.HasQuestion)
+	if len(m.Question) > 0 {
+		b = wire.Element(b, 7, m.Question)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -495,6 +521,27 @@ func validJournalRef(m *JournalRef) bool {
 		return true
 	}
 	return wire.Valid()
+}
+
+func appendAskReply(b []byte, m *AskReply) []byte {
+	if len(m.Ask) > 0 {
+		b = wire.Element(b, 1, m.Ask)
+	}
+	if len(m.Value) > 0 {
+		b = wire.Element(b, 2, m.Value)
+	}
+	if m.Error != nil {
+		b = appendIn(b, 3, m.Error, appendFailure)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validAskReply(m *AskReply) bool {
+	if m == nil {
+		return true
+	}
+	return (m.Error == nil || validFailure(m.Error)) &&
+		wire.Valid()
 }
 
 func appendProgress(b []byte, m *Progress) []byte {
@@ -556,6 +603,9 @@ func appendPutChunk(b []byte, m *PutChunk) []byte {
 	if len(m.Blobs) > 0 {
 		b = wire.Element(b, 6, m.Blobs)
 	}
+	if len(m.JoinToken) > 0 {
+		b = wire.Element(b, 7, m.JoinToken)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -563,7 +613,7 @@ func validPutChunk(m *PutChunk) bool {
 	if m == nil {
 		return true
 	}
-	return wire.Valid()
+	return wire.Valid(m.GetJoinToken())
 }
 
 func appendCallRequest(b []byte, m *CallRequest) []byte {
@@ -797,12 +847,18 @@ func appendCall(b []byte, m *Call) []byte {
 		b = appendIn(b, 120, m.Policy, appendStepPolicy)
 	}
 	b = wire.Flag(b, 130, m.Blocking)
+	if len(m.Asked) > 0 {
+		b = wire.Element(b, 150, m.Asked)
+	}
 	if len(m.Artifacts) > 0 {
 		b = wire.Element(b, 220, m.Artifacts)
 	}
 	b = wire.Flag(b, 221, m.HasArtifacts)
 	if m.RetainedBytes != 0 {
 		b = wire.Number(b, 222, m.RetainedBytes)
+	}
+	if len(m.SeenState) > 0 {
+		b = wire.Element(b, 260, m.SeenState)
 	}
 	return append(b, m.unknownFields...)
 }
@@ -906,6 +962,9 @@ func appendStep(b []byte, m *Step) []byte {
 	if m.Inherited != nil {
 		b = appendIn(b, 131, m.Inherited, appendInheritedCode)
 	}
+	if m.Closure != nil {
+		b = appendIn(b, 140, m.Closure, appendClosure)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -917,6 +976,7 @@ func validStep(m *Step) bool {
 		(m.Loop == nil || validLoop(m.Loop)) &&
 		wire.Valid(m.Holds...) &&
 		(m.Inherited == nil || validInheritedCode(m.Inherited)) &&
+		(m.Closure == nil || validClosure(m.Closure)) &&
 		wire.Valid(m.GetPath(), m.GetCommit())
 }
 
@@ -958,6 +1018,26 @@ func validInheritedCode(m *InheritedCode) bool {
 		return true
 	}
 	return wire.Valid(m.GetProcessor(), m.GetCommit())
+}
+
+func appendClosure(b []byte, m *Closure) []byte {
+	if len(m.Name) > 0 {
+		b = wire.Element(b, 1, m.Name)
+	}
+	if m.Turn != 0 {
+		b = wire.Number(b, 2, m.Turn)
+	}
+	if m.Tag != 0 {
+		b = wire.Number(b, 3, m.Tag)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validClosure(m *Closure) bool {
+	if m == nil {
+		return true
+	}
+	return wire.Valid(m.GetName())
 }
 
 func appendRerun(b []byte, m *Rerun) []byte {
@@ -1184,6 +1264,12 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	if m.Policy != nil {
 		b = appendIn(b, 120, m.Policy, appendStepPolicy)
 	}
+	if len(m.StepName) > 0 {
+		b = wire.Element(b, 140, m.StepName)
+	}
+	if len(m.Asked) > 0 {
+		b = wire.Element(b, 150, m.Asked)
+	}
 	b = wire.Flag(b, 210, m.Hidden)
 	if len(m.Artifacts) > 0 {
 		b = wire.Element(b, 220, m.Artifacts)
@@ -1212,7 +1298,7 @@ func validCallInfo(m *CallInfo) bool {
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
-		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetArtifacts())
+		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts())
 }
 
 func appendPosition(b []byte, m *Position) []byte {
@@ -1505,12 +1591,18 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 		b = appendIn(b, 112, m.Progress, appendProgress)
 	}
 	b = wire.Flag(b, 130, m.Blocking)
+	if len(m.Asked) > 0 {
+		b = wire.Element(b, 150, m.Asked)
+	}
 	if len(m.Artifacts) > 0 {
 		b = wire.Element(b, 220, m.Artifacts)
 	}
 	b = wire.Flag(b, 221, m.HasArtifacts)
 	if m.RetainedBytes != 0 {
 		b = wire.Number(b, 222, m.RetainedBytes)
+	}
+	if len(m.SeenState) > 0 {
+		b = wire.Element(b, 260, m.SeenState)
 	}
 	return append(b, m.unknownFields...)
 }
@@ -1700,6 +1792,8 @@ func (r *reader) readPutChunk(m *PutChunk) {
 			m.Client = r.varint() != 0
 		case 6<<3 | text:
 			m.Blobs = r.bytes()
+		case 7<<3 | text:
+			m.JoinToken = r.string()
 		default:
 			r.bad = true
 		}
@@ -1987,12 +2081,16 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.Policy = v
 		case 130<<3 | number:
 			m.Blocking = r.varint() != 0
+		case 150<<3 | text:
+			m.Asked = r.bytes()
 		case 220<<3 | text:
 			m.Artifacts = r.bytes()
 		case 221<<3 | number:
 			m.HasArtifacts = r.varint() != 0
 		case 222<<3 | number:
 			m.RetainedBytes = uint64(r.varint())
+		case 260<<3 | text:
+			m.SeenState = r.bytes()
 		default:
 			r.bad = true
 		}
@@ -2301,6 +2399,10 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			v := new(StepPolicy)
 			r.byProtobuf(v)
 			m.Policy = v
+		case 140<<3 | text:
+			m.StepName = r.string()
+		case 150<<3 | text:
+			m.Asked = r.string()
 		case 210<<3 | number:
 			m.Hidden = r.varint() != 0
 		case 220<<3 | text:

@@ -103,6 +103,8 @@ const (
 	Hold_HOLD_DELAYED   Hold = 1 // it is not due yet
 	Hold_HOLD_FOLLOWER  Hold = 2 // it ends as another call does
 	Hold_HOLD_SUSPENDED Hold = 3 // it is a durable call between two turns
+	Hold_HOLD_STALLED   Hold = 4 // it is a step whose durable function could not be replayed
+	Hold_HOLD_ASK       Hold = 5 // it is an ask, which a reply completes
 )
 
 // Enum value maps for Hold.
@@ -112,12 +114,16 @@ var (
 		1: "HOLD_DELAYED",
 		2: "HOLD_FOLLOWER",
 		3: "HOLD_SUSPENDED",
+		4: "HOLD_STALLED",
+		5: "HOLD_ASK",
 	}
 	Hold_value = map[string]int32{
 		"HOLD_NONE":      0,
 		"HOLD_DELAYED":   1,
 		"HOLD_FOLLOWER":  2,
 		"HOLD_SUSPENDED": 3,
+		"HOLD_STALLED":   4,
+		"HOLD_ASK":       5,
 	}
 )
 
@@ -393,9 +399,13 @@ func (Outcome) EnumDescriptor() ([]byte, []int) {
 type RequestKind int32
 
 const (
-	RequestKind_REQUEST_CALL     RequestKind = 0
-	RequestKind_REQUEST_WORKFLOW RequestKind = 1
-	RequestKind_REQUEST_CANCEL   RequestKind = 2 // of a turn only
+	RequestKind_REQUEST_CALL          RequestKind = 0
+	RequestKind_REQUEST_WORKFLOW      RequestKind = 1
+	RequestKind_REQUEST_CANCEL        RequestKind = 2 // of a turn only
+	RequestKind_REQUEST_STEP          RequestKind = 3 // of a turn only; the target is the step's name
+	RequestKind_REQUEST_ANSWER        RequestKind = 4
+	RequestKind_REQUEST_ASK           RequestKind = 5
+	RequestKind_REQUEST_ANSWER_SOCKET RequestKind = 6
 )
 
 // Enum value maps for RequestKind.
@@ -404,11 +414,19 @@ var (
 		0: "REQUEST_CALL",
 		1: "REQUEST_WORKFLOW",
 		2: "REQUEST_CANCEL",
+		3: "REQUEST_STEP",
+		4: "REQUEST_ANSWER",
+		5: "REQUEST_ASK",
+		6: "REQUEST_ANSWER_SOCKET",
 	}
 	RequestKind_value = map[string]int32{
-		"REQUEST_CALL":     0,
-		"REQUEST_WORKFLOW": 1,
-		"REQUEST_CANCEL":   2,
+		"REQUEST_CALL":          0,
+		"REQUEST_WORKFLOW":      1,
+		"REQUEST_CANCEL":        2,
+		"REQUEST_STEP":          3,
+		"REQUEST_ANSWER":        4,
+		"REQUEST_ASK":           5,
+		"REQUEST_ANSWER_SOCKET": 6,
 	}
 )
 
@@ -1042,6 +1060,8 @@ type Call struct {
 	RetainedBytes uint64                 `protobuf:"varint,222,opt,name=retained_bytes,json=retainedBytes,proto3" json:"retained_bytes,omitempty"` // what the call counts toward Retention.bytes
 	Policy        *StepPolicy            `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`                                     // overrides the socket's settings; read it with Call.Overrides
 	Blocking      bool                   `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                                // see Enqueue.blocking
+	SeenState     []byte                 `protobuf:"bytes,260,opt,name=seen_state,json=seenState,proto3" json:"seen_state,omitempty"`              // of a failed method: the actor's state, or null if it had none; may be a reference
+	Asked         []byte                 `protobuf:"bytes,150,opt,name=asked,proto3" json:"asked,omitempty"`                                       // of an ask: the durable call that is to reply
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1601,6 +1621,20 @@ func (x *Call) GetBlocking() bool {
 	return false
 }
 
+func (x *Call) GetSeenState() []byte {
+	if x != nil {
+		return x.SeenState
+	}
+	return nil
+}
+
+func (x *Call) GetAsked() []byte {
+	if x != nil {
+		return x.Asked
+	}
+	return nil
+}
+
 // Step says which step of which workflow a call is.
 type Step struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1624,6 +1658,7 @@ type Step struct {
 	Hidden        bool           `protobuf:"varint,110,opt,name=hidden,proto3" json:"hidden,omitempty"`         // see Evaluation.hidden
 	Supervised    bool           `protobuf:"varint,130,opt,name=supervised,proto3" json:"supervised,omitempty"` // the call reports its end only after its attempts and steps have stopped
 	Inherited     *InheritedCode `protobuf:"bytes,131,opt,name=inherited,proto3" json:"inherited,omitempty"`    // of a child workflow and its map members: the code of the durable parent
+	Closure       *Closure       `protobuf:"bytes,140,opt,name=closure,proto3" json:"closure,omitempty"`        // set if the child is a step of the durable function
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1784,6 +1819,74 @@ func (x *Step) GetInherited() *InheritedCode {
 	return nil
 }
 
+func (x *Step) GetClosure() *Closure {
+	if x != nil {
+		return x.Closure
+	}
+	return nil
+}
+
+// Closure identifies the code of a durable function's step.
+type Closure struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`  // as the function wrote it
+	Turn          uint32                 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"` // the turn that sent the request
+	Tag           uint32                 `protobuf:"varint,3,opt,name=tag,proto3" json:"tag,omitempty"`   // the attempt that committed that turn
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Closure) Reset() {
+	*x = Closure{}
+	mi := &file_messages_commands_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Closure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Closure) ProtoMessage() {}
+
+func (x *Closure) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Closure.ProtoReflect.Descriptor instead.
+func (*Closure) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Closure) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Closure) GetTurn() uint32 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
+}
+
+func (x *Closure) GetTag() uint32 {
+	if x != nil {
+		return x.Tag
+	}
+	return 0
+}
+
 // InheritedCode is the commit that a workflow's steps run if they belong to the processor.
 type InheritedCode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1795,7 +1898,7 @@ type InheritedCode struct {
 
 func (x *InheritedCode) Reset() {
 	*x = InheritedCode{}
-	mi := &file_messages_commands_proto_msgTypes[6]
+	mi := &file_messages_commands_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1807,7 +1910,7 @@ func (x *InheritedCode) String() string {
 func (*InheritedCode) ProtoMessage() {}
 
 func (x *InheritedCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[6]
+	mi := &file_messages_commands_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1820,7 +1923,7 @@ func (x *InheritedCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InheritedCode.ProtoReflect.Descriptor instead.
 func (*InheritedCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{6}
+	return file_messages_commands_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *InheritedCode) GetProcessor() string {
@@ -1851,7 +1954,7 @@ type Loop struct {
 
 func (x *Loop) Reset() {
 	*x = Loop{}
-	mi := &file_messages_commands_proto_msgTypes[7]
+	mi := &file_messages_commands_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +1966,7 @@ func (x *Loop) String() string {
 func (*Loop) ProtoMessage() {}
 
 func (x *Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[7]
+	mi := &file_messages_commands_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +1979,7 @@ func (x *Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loop.ProtoReflect.Descriptor instead.
 func (*Loop) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{7}
+	return file_messages_commands_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Loop) GetCall() []byte {
@@ -1931,7 +2034,7 @@ type StepPolicy struct {
 
 func (x *StepPolicy) Reset() {
 	*x = StepPolicy{}
-	mi := &file_messages_commands_proto_msgTypes[8]
+	mi := &file_messages_commands_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2046,7 @@ func (x *StepPolicy) String() string {
 func (*StepPolicy) ProtoMessage() {}
 
 func (x *StepPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[8]
+	mi := &file_messages_commands_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2059,7 @@ func (x *StepPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPolicy.ProtoReflect.Descriptor instead.
 func (*StepPolicy) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{8}
+	return file_messages_commands_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StepPolicy) GetRetries() uint32 {
@@ -1997,14 +2100,20 @@ type Awaited struct {
 	// When the wait started, in Unix microseconds.
 	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
 	// When the wait times out, in Unix microseconds, or 0 if it has no timeout.
-	Until         int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	Until int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	// Whether a durable function replies to the answer. Such an event is a message, not an approval.
+	Replies bool `protobuf:"varint,5,opt,name=replies,proto3" json:"replies,omitempty"`
+	// Whether a durable function has attached a question. Read it with Workflows/GetQuestion.
+	HasQuestion bool `protobuf:"varint,6,opt,name=has_question,json=hasQuestion,proto3" json:"has_question,omitempty"`
+	// The question as JSON. Only workers set this field, and responses omit it.
+	Question      []byte `protobuf:"bytes,7,opt,name=question,proto3" json:"question,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Awaited) Reset() {
 	*x = Awaited{}
-	mi := &file_messages_commands_proto_msgTypes[9]
+	mi := &file_messages_commands_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2016,7 +2125,7 @@ func (x *Awaited) String() string {
 func (*Awaited) ProtoMessage() {}
 
 func (x *Awaited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[9]
+	mi := &file_messages_commands_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2029,7 +2138,7 @@ func (x *Awaited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Awaited.ProtoReflect.Descriptor instead.
 func (*Awaited) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{9}
+	return file_messages_commands_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Awaited) GetEvent() string {
@@ -2058,6 +2167,27 @@ func (x *Awaited) GetUntil() int64 {
 		return x.Until
 	}
 	return 0
+}
+
+func (x *Awaited) GetReplies() bool {
+	if x != nil {
+		return x.Replies
+	}
+	return false
+}
+
+func (x *Awaited) GetHasQuestion() bool {
+	if x != nil {
+		return x.HasQuestion
+	}
+	return false
+}
+
+func (x *Awaited) GetQuestion() []byte {
+	if x != nil {
+		return x.Question
+	}
+	return nil
 }
 
 // A message that is waiting at a gate for the other arguments of a call. It is not a call itself.
@@ -2108,6 +2238,8 @@ type Arrival struct {
 	Content []byte `protobuf:"bytes,23,opt,name=content,proto3" json:"content,omitempty"`
 	// The arguments of a published call whose socket had been deleted. Set instead of `value`.
 	Arguments *Arguments `protobuf:"bytes,41,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	// The routing key, if a source could not publish the message to a queue.
+	RoutingKey string `protobuf:"bytes,42,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
 	// The trace context, in the same format as a call's.
 	Trace         []byte `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2116,7 +2248,7 @@ type Arrival struct {
 
 func (x *Arrival) Reset() {
 	*x = Arrival{}
-	mi := &file_messages_commands_proto_msgTypes[10]
+	mi := &file_messages_commands_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2128,7 +2260,7 @@ func (x *Arrival) String() string {
 func (*Arrival) ProtoMessage() {}
 
 func (x *Arrival) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[10]
+	mi := &file_messages_commands_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2141,7 +2273,7 @@ func (x *Arrival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrival.ProtoReflect.Descriptor instead.
 func (*Arrival) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{10}
+	return file_messages_commands_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Arrival) GetId() []byte {
@@ -2312,6 +2444,13 @@ func (x *Arrival) GetArguments() *Arguments {
 	return nil
 }
 
+func (x *Arrival) GetRoutingKey() string {
+	if x != nil {
+		return x.RoutingKey
+	}
+	return ""
+}
+
 func (x *Arrival) GetTrace() []byte {
 	if x != nil {
 		return x.Trace
@@ -2346,7 +2485,7 @@ type Enqueue struct {
 
 func (x *Enqueue) Reset() {
 	*x = Enqueue{}
-	mi := &file_messages_commands_proto_msgTypes[11]
+	mi := &file_messages_commands_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2358,7 +2497,7 @@ func (x *Enqueue) String() string {
 func (*Enqueue) ProtoMessage() {}
 
 func (x *Enqueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[11]
+	mi := &file_messages_commands_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2371,7 +2510,7 @@ func (x *Enqueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueue.ProtoReflect.Descriptor instead.
 func (*Enqueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{11}
+	return file_messages_commands_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Enqueue) GetId() []byte {
@@ -2518,7 +2657,7 @@ type Arrive struct {
 
 func (x *Arrive) Reset() {
 	*x = Arrive{}
-	mi := &file_messages_commands_proto_msgTypes[12]
+	mi := &file_messages_commands_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2530,7 +2669,7 @@ func (x *Arrive) String() string {
 func (*Arrive) ProtoMessage() {}
 
 func (x *Arrive) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[12]
+	mi := &file_messages_commands_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2543,7 +2682,7 @@ func (x *Arrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrive.ProtoReflect.Descriptor instead.
 func (*Arrive) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{12}
+	return file_messages_commands_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Arrive) GetId() []byte {
@@ -2665,7 +2804,7 @@ type ConfigureQueue struct {
 
 func (x *ConfigureQueue) Reset() {
 	*x = ConfigureQueue{}
-	mi := &file_messages_commands_proto_msgTypes[13]
+	mi := &file_messages_commands_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2816,7 @@ func (x *ConfigureQueue) String() string {
 func (*ConfigureQueue) ProtoMessage() {}
 
 func (x *ConfigureQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[13]
+	mi := &file_messages_commands_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2829,7 @@ func (x *ConfigureQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureQueue.ProtoReflect.Descriptor instead.
 func (*ConfigureQueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{13}
+	return file_messages_commands_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ConfigureQueue) GetQueue() string {
@@ -2734,7 +2873,7 @@ type Binding struct {
 
 func (x *Binding) Reset() {
 	*x = Binding{}
-	mi := &file_messages_commands_proto_msgTypes[14]
+	mi := &file_messages_commands_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2746,7 +2885,7 @@ func (x *Binding) String() string {
 func (*Binding) ProtoMessage() {}
 
 func (x *Binding) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[14]
+	mi := &file_messages_commands_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2759,7 +2898,7 @@ func (x *Binding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Binding.ProtoReflect.Descriptor instead.
 func (*Binding) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{14}
+	return file_messages_commands_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Binding) GetSocket() string {
@@ -2802,7 +2941,7 @@ type Bind struct {
 
 func (x *Bind) Reset() {
 	*x = Bind{}
-	mi := &file_messages_commands_proto_msgTypes[15]
+	mi := &file_messages_commands_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2814,7 +2953,7 @@ func (x *Bind) String() string {
 func (*Bind) ProtoMessage() {}
 
 func (x *Bind) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[15]
+	mi := &file_messages_commands_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2827,7 +2966,7 @@ func (x *Bind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bind.ProtoReflect.Descriptor instead.
 func (*Bind) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{15}
+	return file_messages_commands_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Bind) GetQueue() string {
@@ -2862,7 +3001,7 @@ type RemoveQueue struct {
 
 func (x *RemoveQueue) Reset() {
 	*x = RemoveQueue{}
-	mi := &file_messages_commands_proto_msgTypes[16]
+	mi := &file_messages_commands_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2874,7 +3013,7 @@ func (x *RemoveQueue) String() string {
 func (*RemoveQueue) ProtoMessage() {}
 
 func (x *RemoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[16]
+	mi := &file_messages_commands_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2887,7 +3026,7 @@ func (x *RemoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveQueue.ProtoReflect.Descriptor instead.
 func (*RemoveQueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{16}
+	return file_messages_commands_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RemoveQueue) GetQueue() string {
@@ -2916,7 +3055,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_messages_commands_proto_msgTypes[17]
+	mi := &file_messages_commands_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2928,7 +3067,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[17]
+	mi := &file_messages_commands_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2941,7 +3080,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{17}
+	return file_messages_commands_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Publish) GetId() []byte {
@@ -3011,7 +3150,7 @@ type FanOut struct {
 
 func (x *FanOut) Reset() {
 	*x = FanOut{}
-	mi := &file_messages_commands_proto_msgTypes[18]
+	mi := &file_messages_commands_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3162,7 @@ func (x *FanOut) String() string {
 func (*FanOut) ProtoMessage() {}
 
 func (x *FanOut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[18]
+	mi := &file_messages_commands_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3175,7 @@ func (x *FanOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FanOut.ProtoReflect.Descriptor instead.
 func (*FanOut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{18}
+	return file_messages_commands_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FanOut) GetPublish() *Publish {
@@ -3065,7 +3204,7 @@ type Copy struct {
 
 func (x *Copy) Reset() {
 	*x = Copy{}
-	mi := &file_messages_commands_proto_msgTypes[19]
+	mi := &file_messages_commands_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3077,7 +3216,7 @@ func (x *Copy) String() string {
 func (*Copy) ProtoMessage() {}
 
 func (x *Copy) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[19]
+	mi := &file_messages_commands_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3090,7 +3229,7 @@ func (x *Copy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copy.ProtoReflect.Descriptor instead.
 func (*Copy) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{19}
+	return file_messages_commands_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Copy) GetId() []byte {
@@ -3128,7 +3267,7 @@ type RedriveDead struct {
 
 func (x *RedriveDead) Reset() {
 	*x = RedriveDead{}
-	mi := &file_messages_commands_proto_msgTypes[20]
+	mi := &file_messages_commands_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3140,7 +3279,7 @@ func (x *RedriveDead) String() string {
 func (*RedriveDead) ProtoMessage() {}
 
 func (x *RedriveDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[20]
+	mi := &file_messages_commands_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3153,7 +3292,7 @@ func (x *RedriveDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDead.ProtoReflect.Descriptor instead.
 func (*RedriveDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{20}
+	return file_messages_commands_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RedriveDead) GetIds() [][]byte {
@@ -3181,7 +3320,7 @@ type DropDead struct {
 
 func (x *DropDead) Reset() {
 	*x = DropDead{}
-	mi := &file_messages_commands_proto_msgTypes[21]
+	mi := &file_messages_commands_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3193,7 +3332,7 @@ func (x *DropDead) String() string {
 func (*DropDead) ProtoMessage() {}
 
 func (x *DropDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[21]
+	mi := &file_messages_commands_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3206,7 +3345,7 @@ func (x *DropDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDead.ProtoReflect.Descriptor instead.
 func (*DropDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{21}
+	return file_messages_commands_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DropDead) GetIds() [][]byte {
@@ -3228,7 +3367,7 @@ type EditDead struct {
 
 func (x *EditDead) Reset() {
 	*x = EditDead{}
-	mi := &file_messages_commands_proto_msgTypes[22]
+	mi := &file_messages_commands_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3240,7 +3379,7 @@ func (x *EditDead) String() string {
 func (*EditDead) ProtoMessage() {}
 
 func (x *EditDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[22]
+	mi := &file_messages_commands_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3392,7 @@ func (x *EditDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDead.ProtoReflect.Descriptor instead.
 func (*EditDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{22}
+	return file_messages_commands_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *EditDead) GetId() []byte {
@@ -3310,7 +3449,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_messages_commands_proto_msgTypes[23]
+	mi := &file_messages_commands_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3322,7 +3461,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[23]
+	mi := &file_messages_commands_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3335,7 +3474,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{23}
+	return file_messages_commands_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Part) GetKind() PartKind {
@@ -3511,7 +3650,7 @@ type Evaluation struct {
 
 func (x *Evaluation) Reset() {
 	*x = Evaluation{}
-	mi := &file_messages_commands_proto_msgTypes[24]
+	mi := &file_messages_commands_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3523,7 +3662,7 @@ func (x *Evaluation) String() string {
 func (*Evaluation) ProtoMessage() {}
 
 func (x *Evaluation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[24]
+	mi := &file_messages_commands_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3675,7 @@ func (x *Evaluation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evaluation.ProtoReflect.Descriptor instead.
 func (*Evaluation) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{24}
+	return file_messages_commands_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Evaluation) GetHidden() bool {
@@ -3572,7 +3711,7 @@ type Variable struct {
 
 func (x *Variable) Reset() {
 	*x = Variable{}
-	mi := &file_messages_commands_proto_msgTypes[25]
+	mi := &file_messages_commands_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3584,7 +3723,7 @@ func (x *Variable) String() string {
 func (*Variable) ProtoMessage() {}
 
 func (x *Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[25]
+	mi := &file_messages_commands_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3597,7 +3736,7 @@ func (x *Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Variable.ProtoReflect.Descriptor instead.
 func (*Variable) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{25}
+	return file_messages_commands_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Variable) GetName() string {
@@ -3638,7 +3777,7 @@ type StartWorkflow struct {
 
 func (x *StartWorkflow) Reset() {
 	*x = StartWorkflow{}
-	mi := &file_messages_commands_proto_msgTypes[26]
+	mi := &file_messages_commands_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3650,7 +3789,7 @@ func (x *StartWorkflow) String() string {
 func (*StartWorkflow) ProtoMessage() {}
 
 func (x *StartWorkflow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[26]
+	mi := &file_messages_commands_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3663,7 +3802,7 @@ func (x *StartWorkflow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartWorkflow.ProtoReflect.Descriptor instead.
 func (*StartWorkflow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{26}
+	return file_messages_commands_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StartWorkflow) GetCall() *Enqueue {
@@ -3736,7 +3875,7 @@ type Rerun struct {
 
 func (x *Rerun) Reset() {
 	*x = Rerun{}
-	mi := &file_messages_commands_proto_msgTypes[27]
+	mi := &file_messages_commands_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3748,7 +3887,7 @@ func (x *Rerun) String() string {
 func (*Rerun) ProtoMessage() {}
 
 func (x *Rerun) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[27]
+	mi := &file_messages_commands_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3761,7 +3900,7 @@ func (x *Rerun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rerun.ProtoReflect.Descriptor instead.
 func (*Rerun) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{27}
+	return file_messages_commands_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Rerun) GetOf() []byte {
@@ -3810,7 +3949,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_messages_commands_proto_msgTypes[28]
+	mi := &file_messages_commands_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3822,7 +3961,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[28]
+	mi := &file_messages_commands_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3835,7 +3974,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{28}
+	return file_messages_commands_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Place) GetPart() uint32 {
@@ -3865,7 +4004,7 @@ type Steer struct {
 
 func (x *Steer) Reset() {
 	*x = Steer{}
-	mi := &file_messages_commands_proto_msgTypes[29]
+	mi := &file_messages_commands_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3877,7 +4016,7 @@ func (x *Steer) String() string {
 func (*Steer) ProtoMessage() {}
 
 func (x *Steer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[29]
+	mi := &file_messages_commands_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3890,7 +4029,7 @@ func (x *Steer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Steer.ProtoReflect.Descriptor instead.
 func (*Steer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{29}
+	return file_messages_commands_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Steer) GetWorkflow() []byte {
@@ -3923,22 +4062,25 @@ func (x *Steer) GetUpgrade() bool {
 
 // Answer answers an event that a workflow waits for.
 type Answer struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Workflow      []byte                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
-	Event         string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
-	Path          string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`      // of the part that waits; needed where several wait for the same event
-	Value         []byte                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`    // JSON text
-	Refuse        bool                   `protobuf:"varint,5,opt,name=refuse,proto3" json:"refuse,omitempty"` // the part fails
-	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`  // why
-	By            string                 `protobuf:"bytes,7,opt,name=by,proto3" json:"by,omitempty"`          // for its history
-	Id            string                 `protobuf:"bytes,8,opt,name=id,proto3" json:"id,omitempty"`          // an answer with an ID that the call has seen changes nothing
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Workflow []byte                 `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	Event    string                 `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	Path     string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`      // of the part that waits; needed where several wait for the same event
+	Value    []byte                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`    // JSON text
+	Refuse   bool                   `protobuf:"varint,5,opt,name=refuse,proto3" json:"refuse,omitempty"` // the part fails
+	Reason   string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`  // why
+	By       string                 `protobuf:"bytes,7,opt,name=by,proto3" json:"by,omitempty"`          // for its history
+	Id       string                 `protobuf:"bytes,8,opt,name=id,proto3" json:"id,omitempty"`          // an answer with an ID that the call has seen changes nothing
+	// The remaining fields need LevelAsks.
+	AnyOwner      bool   `protobuf:"varint,9,opt,name=any_owner,json=anyOwner,proto3" json:"any_owner,omitempty"` // the sender may answer this event in the calls of any user
+	Sender        []byte `protobuf:"bytes,10,opt,name=sender,proto3" json:"sender,omitempty"`                     // the call whose transaction sent the answer; its history records a rejection
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_messages_commands_proto_msgTypes[30]
+	mi := &file_messages_commands_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3950,7 +4092,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[30]
+	mi := &file_messages_commands_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3963,7 +4105,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{30}
+	return file_messages_commands_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Answer) GetWorkflow() []byte {
@@ -4022,6 +4164,197 @@ func (x *Answer) GetId() string {
 	return ""
 }
 
+func (x *Answer) GetAnyOwner() bool {
+	if x != nil {
+		return x.AnyOwner
+	}
+	return false
+}
+
+func (x *Answer) GetSender() []byte {
+	if x != nil {
+		return x.Sender
+	}
+	return nil
+}
+
+// Ask answers an event of a durable call, and creates a call that the reply completes. The reply to
+// the command is Enqueued. It needs LevelAsks.
+type Ask struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Answer        *Answer                `protobuf:"bytes,1,opt,name=answer,proto3" json:"answer,omitempty"`
+	Call          *Enqueue               `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"` // without a socket and arguments
+	Step          *Step                  `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"` // set if a durable function asks; it receives a rejection as the outcome
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ask) Reset() {
+	*x = Ask{}
+	mi := &file_messages_commands_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ask) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ask) ProtoMessage() {}
+
+func (x *Ask) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ask.ProtoReflect.Descriptor instead.
+func (*Ask) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *Ask) GetAnswer() *Answer {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
+}
+
+func (x *Ask) GetCall() *Enqueue {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Ask) GetStep() *Step {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
+// AnswerSocket answers an event of every open durable call of a socket that has all the tags. It
+// needs LevelAsks.
+type AnswerSocket struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // id
+	Tags          []string               `protobuf:"bytes,2,rep,name=tags,proto3" json:"tags,omitempty"`     // KEY=VALUE, sorted
+	Answer        *Answer                `protobuf:"bytes,3,opt,name=answer,proto3" json:"answer,omitempty"` // without a workflow
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AnswerSocket) Reset() {
+	*x = AnswerSocket{}
+	mi := &file_messages_commands_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AnswerSocket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AnswerSocket) ProtoMessage() {}
+
+func (x *AnswerSocket) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AnswerSocket.ProtoReflect.Descriptor instead.
+func (*AnswerSocket) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *AnswerSocket) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *AnswerSocket) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *AnswerSocket) GetAnswer() *Answer {
+	if x != nil {
+		return x.Answer
+	}
+	return nil
+}
+
+// Undelivered records in a call's history that one of its answers was rejected. It needs LevelAsks.
+type Undelivered struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Note          string                 `protobuf:"bytes,2,opt,name=note,proto3" json:"note,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Undelivered) Reset() {
+	*x = Undelivered{}
+	mi := &file_messages_commands_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Undelivered) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Undelivered) ProtoMessage() {}
+
+func (x *Undelivered) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Undelivered.ProtoReflect.Descriptor instead.
+func (*Undelivered) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Undelivered) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Undelivered) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
 // BeginStep has another partition make the call of a step.
 type BeginStep struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4036,7 +4369,7 @@ type BeginStep struct {
 
 func (x *BeginStep) Reset() {
 	*x = BeginStep{}
-	mi := &file_messages_commands_proto_msgTypes[31]
+	mi := &file_messages_commands_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4048,7 +4381,7 @@ func (x *BeginStep) String() string {
 func (*BeginStep) ProtoMessage() {}
 
 func (x *BeginStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[31]
+	mi := &file_messages_commands_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4061,7 +4394,7 @@ func (x *BeginStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStep.ProtoReflect.Descriptor instead.
 func (*BeginStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{31}
+	return file_messages_commands_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BeginStep) GetCall() *Enqueue {
@@ -4117,7 +4450,7 @@ type EndedStep struct {
 
 func (x *EndedStep) Reset() {
 	*x = EndedStep{}
-	mi := &file_messages_commands_proto_msgTypes[32]
+	mi := &file_messages_commands_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4129,7 +4462,7 @@ func (x *EndedStep) String() string {
 func (*EndedStep) ProtoMessage() {}
 
 func (x *EndedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[32]
+	mi := &file_messages_commands_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4142,7 +4475,7 @@ func (x *EndedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedStep.ProtoReflect.Descriptor instead.
 func (*EndedStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{32}
+	return file_messages_commands_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EndedStep) GetStep() *Step {
@@ -4226,7 +4559,7 @@ type Throttle struct {
 
 func (x *Throttle) Reset() {
 	*x = Throttle{}
-	mi := &file_messages_commands_proto_msgTypes[33]
+	mi := &file_messages_commands_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4238,7 +4571,7 @@ func (x *Throttle) String() string {
 func (*Throttle) ProtoMessage() {}
 
 func (x *Throttle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[33]
+	mi := &file_messages_commands_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4251,7 +4584,7 @@ func (x *Throttle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throttle.ProtoReflect.Descriptor instead.
 func (*Throttle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{33}
+	return file_messages_commands_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Throttle) GetTarget() string {
@@ -4293,19 +4626,20 @@ func (x *Throttle) GetNoLongerExempt() [][]byte {
 // use the value by its reference. A chunk that is already stored is not written again.
 type PutChunk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Hash          []byte                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`      // of the whole value: see Reference in value.go
-	Size          uint64                 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`     // of the whole value
-	Index         uint32                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`   // from 0
-	Data          []byte                 `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`      // 128 KiB, of the last chunk the rest; fewer bytes: compressed by S2
-	Client        bool                   `protobuf:"varint,5,opt,name=client,proto3" json:"client,omitempty"` // a client sent it: it is refused where the disk is short
-	Blobs         []byte                 `protobuf:"bytes,6,opt,name=blobs,proto3" json:"blobs,omitempty"`    // the blobs whose handles this chunk names; see ChunkBlobs in blob.go
+	Hash          []byte                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`                            // of the whole value: see Reference in value.go
+	Size          uint64                 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`                           // of the whole value
+	Index         uint32                 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`                         // from 0
+	Data          []byte                 `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`                            // 128 KiB, of the last chunk the rest; fewer bytes: compressed by S2
+	Client        bool                   `protobuf:"varint,5,opt,name=client,proto3" json:"client,omitempty"`                       // a client sent it: it is refused where the disk is short
+	Blobs         []byte                 `protobuf:"bytes,6,opt,name=blobs,proto3" json:"blobs,omitempty"`                          // the blobs whose handles this chunk names; see ChunkBlobs in blob.go
+	JoinToken     string                 `protobuf:"bytes,7,opt,name=join_token,json=joinToken,proto3" json:"join_token,omitempty"` // ID, if a worker node sent the value; from LevelRestrictedPools on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutChunk) Reset() {
 	*x = PutChunk{}
-	mi := &file_messages_commands_proto_msgTypes[34]
+	mi := &file_messages_commands_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4317,7 +4651,7 @@ func (x *PutChunk) String() string {
 func (*PutChunk) ProtoMessage() {}
 
 func (x *PutChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[34]
+	mi := &file_messages_commands_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4330,7 +4664,7 @@ func (x *PutChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutChunk.ProtoReflect.Descriptor instead.
 func (*PutChunk) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{34}
+	return file_messages_commands_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PutChunk) GetHash() []byte {
@@ -4375,6 +4709,13 @@ func (x *PutChunk) GetBlobs() []byte {
 	return nil
 }
 
+func (x *PutChunk) GetJoinToken() string {
+	if x != nil {
+		return x.JoinToken
+	}
+	return ""
+}
+
 // EnqueueBatch accepts calls of one socket with consecutive ids, stored as one block.
 type EnqueueBatch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4397,7 +4738,7 @@ type EnqueueBatch struct {
 
 func (x *EnqueueBatch) Reset() {
 	*x = EnqueueBatch{}
-	mi := &file_messages_commands_proto_msgTypes[35]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4409,7 +4750,7 @@ func (x *EnqueueBatch) String() string {
 func (*EnqueueBatch) ProtoMessage() {}
 
 func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[35]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4422,7 +4763,7 @@ func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBatch.ProtoReflect.Descriptor instead.
 func (*EnqueueBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{35}
+	return file_messages_commands_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *EnqueueBatch) GetFirst() []byte {
@@ -4528,7 +4869,7 @@ type EnqueueLane struct {
 
 func (x *EnqueueLane) Reset() {
 	*x = EnqueueLane{}
-	mi := &file_messages_commands_proto_msgTypes[36]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4881,7 @@ func (x *EnqueueLane) String() string {
 func (*EnqueueLane) ProtoMessage() {}
 
 func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[36]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4894,7 @@ func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueLane.ProtoReflect.Descriptor instead.
 func (*EnqueueLane) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{36}
+	return file_messages_commands_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EnqueueLane) GetItems() []*Parcel {
@@ -4582,7 +4923,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4594,7 +4935,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4607,7 +4948,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{37}
+	return file_messages_commands_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Grant) GetSession() string {
@@ -4678,7 +5019,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4690,7 +5031,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4703,7 +5044,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{38}
+	return file_messages_commands_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Revoke) GetSession() string {
@@ -4738,7 +5079,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4750,7 +5091,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4763,7 +5104,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{39}
+	return file_messages_commands_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *EndSession) GetSession() string {
@@ -4793,7 +5134,7 @@ type ExpireSlots struct {
 
 func (x *ExpireSlots) Reset() {
 	*x = ExpireSlots{}
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4805,7 +5146,7 @@ func (x *ExpireSlots) String() string {
 func (*ExpireSlots) ProtoMessage() {}
 
 func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4818,7 +5159,7 @@ func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireSlots.ProtoReflect.Descriptor instead.
 func (*ExpireSlots) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{40}
+	return file_messages_commands_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ExpireSlots) GetSession() string {
@@ -4854,7 +5195,7 @@ type ExpiredSlot struct {
 
 func (x *ExpiredSlot) Reset() {
 	*x = ExpiredSlot{}
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4866,7 +5207,7 @@ func (x *ExpiredSlot) String() string {
 func (*ExpiredSlot) ProtoMessage() {}
 
 func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4879,7 +5220,7 @@ func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredSlot.ProtoReflect.Descriptor instead.
 func (*ExpiredSlot) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{41}
+	return file_messages_commands_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExpiredSlot) GetSlot() string {
@@ -4914,7 +5255,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4926,7 +5267,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4939,7 +5280,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{42}
+	return file_messages_commands_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ForgetNode) GetNode() string {
@@ -4982,7 +5323,7 @@ type Complete struct {
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4994,7 +5335,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5007,7 +5348,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{43}
+	return file_messages_commands_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Complete) GetSession() string {
@@ -5140,7 +5481,7 @@ type CompleteBatch struct {
 
 func (x *CompleteBatch) Reset() {
 	*x = CompleteBatch{}
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5152,7 +5493,7 @@ func (x *CompleteBatch) String() string {
 func (*CompleteBatch) ProtoMessage() {}
 
 func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5165,7 +5506,7 @@ func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteBatch.ProtoReflect.Descriptor instead.
 func (*CompleteBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{44}
+	return file_messages_commands_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CompleteBatch) GetCompletes() []*Complete {
@@ -5187,7 +5528,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5199,7 +5540,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5212,7 +5553,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{45}
+	return file_messages_commands_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Cancel) GetCall() []byte {
@@ -5248,7 +5589,7 @@ type BlockParent struct {
 
 func (x *BlockParent) Reset() {
 	*x = BlockParent{}
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5260,7 +5601,7 @@ func (x *BlockParent) String() string {
 func (*BlockParent) ProtoMessage() {}
 
 func (x *BlockParent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5273,7 +5614,7 @@ func (x *BlockParent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockParent.ProtoReflect.Descriptor instead.
 func (*BlockParent) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{46}
+	return file_messages_commands_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BlockParent) GetCall() []byte {
@@ -5300,7 +5641,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5312,7 +5653,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5325,7 +5666,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{47}
+	return file_messages_commands_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Tick) GetWall() int64 {
@@ -5347,7 +5688,7 @@ type ClockGap struct {
 
 func (x *ClockGap) Reset() {
 	*x = ClockGap{}
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5359,7 +5700,7 @@ func (x *ClockGap) String() string {
 func (*ClockGap) ProtoMessage() {}
 
 func (x *ClockGap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5372,7 +5713,7 @@ func (x *ClockGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockGap.ProtoReflect.Descriptor instead.
 func (*ClockGap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{48}
+	return file_messages_commands_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ClockGap) GetSince() int64 {
@@ -5408,13 +5749,14 @@ type ConfigureProcessor struct {
 	Code          *Code                  `protobuf:"bytes,43,opt,name=code,proto3" json:"code,omitempty"`                      // what the commit is of; unset below feature level 3
 	Since         uint64                 `protobuf:"varint,44,opt,name=since,proto3" json:"since,omitempty"`                   // index of the model's log that this follows from
 	Strict        bool                   `protobuf:"varint,80,opt,name=strict,proto3" json:"strict,omitempty"`                 // no slot gets a call while more than concurrency slots hold calls
+	Canary        *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`                 // from LevelRollouts on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConfigureProcessor) Reset() {
 	*x = ConfigureProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5426,7 +5768,7 @@ func (x *ConfigureProcessor) String() string {
 func (*ConfigureProcessor) ProtoMessage() {}
 
 func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5439,7 +5781,7 @@ func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureProcessor.ProtoReflect.Descriptor instead.
 func (*ConfigureProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{49}
+	return file_messages_commands_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ConfigureProcessor) GetProcessor() string {
@@ -5554,6 +5896,82 @@ func (x *ConfigureProcessor) GetStrict() bool {
 	return false
 }
 
+func (x *ConfigureProcessor) GetCanary() *CanaryRoute {
+	if x != nil {
+		return x.Canary
+	}
+	return nil
+}
+
+// CanaryRoute selects the calls that run a processor's new commit before it is promoted.
+type CanaryRoute struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`       // as in CanaryRun
+	Share         uint32                 `protobuf:"varint,2,opt,name=share,proto3" json:"share,omitempty"` // percentage of the runs; 0 after a rejection
+	Code          *Code                  `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`
+	Added         []string               `protobuf:"bytes,4,rep,name=added,proto3" json:"added,omitempty"` // as in CanaryRun
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CanaryRoute) Reset() {
+	*x = CanaryRoute{}
+	mi := &file_messages_commands_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CanaryRoute) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CanaryRoute) ProtoMessage() {}
+
+func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CanaryRoute.ProtoReflect.Descriptor instead.
+func (*CanaryRoute) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *CanaryRoute) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *CanaryRoute) GetShare() uint32 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
+func (x *CanaryRoute) GetCode() *Code {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+func (x *CanaryRoute) GetAdded() []string {
+	if x != nil {
+		return x.Added
+	}
+	return nil
+}
+
 // RetainCode records which replaced versions of a processor's code open workflows need, and deletes
 // old ones that they do not need. A version is identified by FormerCode.until. It needs LevelCountedPins.
 type RetainCode struct {
@@ -5567,7 +5985,7 @@ type RetainCode struct {
 
 func (x *RetainCode) Reset() {
 	*x = RetainCode{}
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5579,7 +5997,7 @@ func (x *RetainCode) String() string {
 func (*RetainCode) ProtoMessage() {}
 
 func (x *RetainCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5592,7 +6010,7 @@ func (x *RetainCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainCode.ProtoReflect.Descriptor instead.
 func (*RetainCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{50}
+	return file_messages_commands_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RetainCode) GetProcessor() string {
@@ -5653,7 +6071,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5665,7 +6083,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5678,7 +6096,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{51}
+	return file_messages_commands_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -5895,7 +6313,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5907,7 +6325,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5920,7 +6338,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{52}
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Schedule) GetCron() string {
@@ -6005,7 +6423,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6017,7 +6435,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6030,7 +6448,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{53}
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -6116,7 +6534,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6128,7 +6546,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6141,7 +6559,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{54}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -6183,7 +6601,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6195,7 +6613,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6208,7 +6626,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -6267,6 +6685,688 @@ func (x *FireSchedule) GetBegins() int64 {
 	return 0
 }
 
+// NamedSchedule is one of the schedules that users have added to a socket. Times are in microseconds.
+type NamedSchedule struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Cron          string                 `protobuf:"bytes,2,opt,name=cron,proto3" json:"cron,omitempty"`         // empty: it has an interval
+	Timezone      string                 `protobuf:"bytes,3,opt,name=timezone,proto3" json:"timezone,omitempty"` // empty: UTC
+	Interval      int64                  `protobuf:"varint,4,opt,name=interval,proto3" json:"interval,omitempty"`
+	SkipsOverlap  bool                   `protobuf:"varint,5,opt,name=skips_overlap,json=skipsOverlap,proto3" json:"skips_overlap,omitempty"`
+	Call          *TickCall              `protobuf:"bytes,6,opt,name=call,proto3" json:"call,omitempty"`
+	OwnerId       string                 `protobuf:"bytes,7,opt,name=owner_id,json=ownerId,proto3" json:"owner_id,omitempty"` // of the user who set it; empty: the owner is no user of the model
+	Paused        bool                   `protobuf:"varint,8,opt,name=paused,proto3" json:"paused,omitempty"`
+	Origin        int64                  `protobuf:"varint,9,opt,name=origin,proto3" json:"origin,omitempty"`      // when its times were set; an interval counts from here
+	Since         int64                  `protobuf:"varint,10,opt,name=since,proto3" json:"since,omitempty"`       // when its times were set, or it was resumed
+	Revision      uint64                 `protobuf:"varint,11,opt,name=revision,proto3" json:"revision,omitempty"` // changes with since
+	Next          int64                  `protobuf:"varint,12,opt,name=next,proto3" json:"next,omitempty"`         // the next tick; 0: the leader has not planned it yet
+	Last          int64                  `protobuf:"varint,13,opt,name=last,proto3" json:"last,omitempty"`         // the last tick; 0: none
+	Fired         int64                  `protobuf:"varint,14,opt,name=fired,proto3" json:"fired,omitempty"`       // the last tick that created a call; 0: none
+	Calls         uint64                 `protobuf:"varint,15,opt,name=calls,proto3" json:"calls,omitempty"`
+	Skipped       uint64                 `protobuf:"varint,16,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	Reason        string                 `protobuf:"bytes,17,opt,name=reason,proto3" json:"reason,omitempty"` // why the last tick created no call
+	Socket        string                 `protobuf:"bytes,18,opt,name=socket,proto3" json:"socket,omitempty"` // its ID; set only in query results
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NamedSchedule) Reset() {
+	*x = NamedSchedule{}
+	mi := &file_messages_commands_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NamedSchedule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NamedSchedule) ProtoMessage() {}
+
+func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
+func (*NamedSchedule) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *NamedSchedule) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *NamedSchedule) GetCron() string {
+	if x != nil {
+		return x.Cron
+	}
+	return ""
+}
+
+func (x *NamedSchedule) GetTimezone() string {
+	if x != nil {
+		return x.Timezone
+	}
+	return ""
+}
+
+func (x *NamedSchedule) GetInterval() int64 {
+	if x != nil {
+		return x.Interval
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetSkipsOverlap() bool {
+	if x != nil {
+		return x.SkipsOverlap
+	}
+	return false
+}
+
+func (x *NamedSchedule) GetCall() *TickCall {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *NamedSchedule) GetOwnerId() string {
+	if x != nil {
+		return x.OwnerId
+	}
+	return ""
+}
+
+func (x *NamedSchedule) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *NamedSchedule) GetOrigin() int64 {
+	if x != nil {
+		return x.Origin
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetNext() int64 {
+	if x != nil {
+		return x.Next
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetLast() int64 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetFired() int64 {
+	if x != nil {
+		return x.Fired
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetSkipped() uint64 {
+	if x != nil {
+		return x.Skipped
+	}
+	return 0
+}
+
+func (x *NamedSchedule) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *NamedSchedule) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+// TickCall describes the call that a tick creates.
+type TickCall struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Arguments     *Arguments             `protobuf:"bytes,1,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	TellsTime     bool                   `protobuf:"varint,2,opt,name=tells_time,json=tellsTime,proto3" json:"tells_time,omitempty"` // the tick's time is the only argument
+	Owner         string                 `protobuf:"bytes,3,opt,name=owner,proto3" json:"owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TickCall) Reset() {
+	*x = TickCall{}
+	mi := &file_messages_commands_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TickCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TickCall) ProtoMessage() {}
+
+func (x *TickCall) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
+func (*TickCall) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *TickCall) GetArguments() *Arguments {
+	if x != nil {
+		return x.Arguments
+	}
+	return nil
+}
+
+func (x *TickCall) GetTellsTime() bool {
+	if x != nil {
+		return x.TellsTime
+	}
+	return false
+}
+
+func (x *TickCall) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+// ChangeSchedule sets, pauses, resumes or deletes a named schedule. It needs LevelNamedSchedules.
+type ChangeSchedule struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Socket   string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
+	Name     string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	User     string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"` // who sent the request
+	UserId   string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	AnyOwner bool                   `protobuf:"varint,5,opt,name=any_owner,json=anyOwner,proto3" json:"any_owner,omitempty"` // the user may change the schedules of others
+	// Types that are valid to be assigned to Change:
+	//
+	//	*ChangeSchedule_Set
+	//	*ChangeSchedule_Paused
+	//	*ChangeSchedule_Delete
+	Change        isChangeSchedule_Change `protobuf_oneof:"change"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeSchedule) Reset() {
+	*x = ChangeSchedule{}
+	mi := &file_messages_commands_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeSchedule) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeSchedule) ProtoMessage() {}
+
+func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
+func (*ChangeSchedule) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *ChangeSchedule) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *ChangeSchedule) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ChangeSchedule) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ChangeSchedule) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *ChangeSchedule) GetAnyOwner() bool {
+	if x != nil {
+		return x.AnyOwner
+	}
+	return false
+}
+
+func (x *ChangeSchedule) GetChange() isChangeSchedule_Change {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *ChangeSchedule) GetSet() *NamedSchedule {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeSchedule_Set); ok {
+			return x.Set
+		}
+	}
+	return nil
+}
+
+func (x *ChangeSchedule) GetPaused() bool {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeSchedule_Paused); ok {
+			return x.Paused
+		}
+	}
+	return false
+}
+
+func (x *ChangeSchedule) GetDelete() bool {
+	if x != nil {
+		if x, ok := x.Change.(*ChangeSchedule_Delete); ok {
+			return x.Delete
+		}
+	}
+	return false
+}
+
+type isChangeSchedule_Change interface {
+	isChangeSchedule_Change()
+}
+
+type ChangeSchedule_Set struct {
+	Set *NamedSchedule `protobuf:"bytes,6,opt,name=set,proto3,oneof"`
+}
+
+type ChangeSchedule_Paused struct {
+	Paused bool `protobuf:"varint,7,opt,name=paused,proto3,oneof"`
+}
+
+type ChangeSchedule_Delete struct {
+	Delete bool `protobuf:"varint,8,opt,name=delete,proto3,oneof"`
+}
+
+func (*ChangeSchedule_Set) isChangeSchedule_Change() {}
+
+func (*ChangeSchedule_Paused) isChangeSchedule_Change() {}
+
+func (*ChangeSchedule_Delete) isChangeSchedule_Change() {}
+
+// FireSchedules advances named schedules. The leader has the clock and the time zones, so it
+// computes the times. A tick of a schedule that has changed meanwhile is ignored.
+type FireSchedules struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ticks         []*NamedTick           `protobuf:"bytes,1,rep,name=ticks,proto3" json:"ticks,omitempty"`
+	Clock         int64                  `protobuf:"varint,2,opt,name=clock,proto3" json:"clock,omitempty"`     // the leader's time, in microseconds
+	Rewound       bool                   `protobuf:"varint,3,opt,name=rewound,proto3" json:"rewound,omitempty"` // no schedule is planned by a later clock any more
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FireSchedules) Reset() {
+	*x = FireSchedules{}
+	mi := &file_messages_commands_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FireSchedules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FireSchedules) ProtoMessage() {}
+
+func (x *FireSchedules) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
+func (*FireSchedules) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *FireSchedules) GetTicks() []*NamedTick {
+	if x != nil {
+		return x.Ticks
+	}
+	return nil
+}
+
+func (x *FireSchedules) GetClock() int64 {
+	if x != nil {
+		return x.Clock
+	}
+	return 0
+}
+
+func (x *FireSchedules) GetRewound() bool {
+	if x != nil {
+		return x.Rewound
+	}
+	return false
+}
+
+// NamedTick advances one named schedule. Times are in microseconds.
+type NamedTick struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Revision      uint64                 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"` // this and due are what the leader read
+	Due           int64                  `protobuf:"varint,4,opt,name=due,proto3" json:"due,omitempty"`
+	Nominal       int64                  `protobuf:"varint,5,opt,name=nominal,proto3" json:"nominal,omitempty"` // the tick's time; 0: only next changes
+	Next          int64                  `protobuf:"varint,6,opt,name=next,proto3" json:"next,omitempty"`
+	Missed        uint64                 `protobuf:"varint,7,opt,name=missed,proto3" json:"missed,omitempty"` // overdue ticks before this one
+	Misfit        string                 `protobuf:"bytes,8,opt,name=misfit,proto3" json:"misfit,omitempty"`  // why the tick must create no call
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NamedTick) Reset() {
+	*x = NamedTick{}
+	mi := &file_messages_commands_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NamedTick) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NamedTick) ProtoMessage() {}
+
+func (x *NamedTick) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
+func (*NamedTick) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *NamedTick) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *NamedTick) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *NamedTick) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *NamedTick) GetDue() int64 {
+	if x != nil {
+		return x.Due
+	}
+	return 0
+}
+
+func (x *NamedTick) GetNominal() int64 {
+	if x != nil {
+		return x.Nominal
+	}
+	return 0
+}
+
+func (x *NamedTick) GetNext() int64 {
+	if x != nil {
+		return x.Next
+	}
+	return 0
+}
+
+func (x *NamedTick) GetMissed() uint64 {
+	if x != nil {
+		return x.Missed
+	}
+	return 0
+}
+
+func (x *NamedTick) GetMisfit() string {
+	if x != nil {
+		return x.Misfit
+	}
+	return ""
+}
+
+// Backfill creates the calls of past ticks, except those that the partition knows.
+type Backfill struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`     // empty: the socket's own schedule
+	Call          *TickCall              `protobuf:"bytes,3,opt,name=call,proto3" json:"call,omitempty"`
+	Ticks         []int64                `protobuf:"varint,4,rep,packed,name=ticks,proto3" json:"ticks,omitempty"` // microseconds, oldest first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Backfill) Reset() {
+	*x = Backfill{}
+	mi := &file_messages_commands_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Backfill) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Backfill) ProtoMessage() {}
+
+func (x *Backfill) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
+func (*Backfill) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *Backfill) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *Backfill) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Backfill) GetCall() *TickCall {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Backfill) GetTicks() []int64 {
+	if x != nil {
+		return x.Ticks
+	}
+	return nil
+}
+
+// Ticked is the reply to the commands of named schedules.
+type Ticked struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Done          uint32                 `protobuf:"varint,1,opt,name=done,proto3" json:"done,omitempty"`        // ticks that were handled
+	Calls         uint32                 `protobuf:"varint,2,opt,name=calls,proto3" json:"calls,omitempty"`      // calls that they created
+	Schedule      *NamedSchedule         `protobuf:"bytes,3,opt,name=schedule,proto3" json:"schedule,omitempty"` // after ChangeSchedule
+	Stopped       *ErrorInfo             `protobuf:"bytes,4,opt,name=stopped,proto3" json:"stopped,omitempty"`   // why Backfill did not handle all ticks
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ticked) Reset() {
+	*x = Ticked{}
+	mi := &file_messages_commands_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ticked) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ticked) ProtoMessage() {}
+
+func (x *Ticked) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
+func (*Ticked) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *Ticked) GetDone() uint32 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *Ticked) GetCalls() uint32 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *Ticked) GetSchedule() *NamedSchedule {
+	if x != nil {
+		return x.Schedule
+	}
+	return nil
+}
+
+func (x *Ticked) GetStopped() *ErrorInfo {
+	if x != nil {
+		return x.Stopped
+	}
+	return nil
+}
+
 // Retention says how long a socket keeps calls that have ended. What is 0 is the
 // default.
 type Retention struct {
@@ -6282,7 +7382,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6294,7 +7394,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6307,7 +7407,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -6362,7 +7462,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6374,7 +7474,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6387,7 +7487,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -6463,7 +7563,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6475,7 +7575,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6488,7 +7588,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -6559,7 +7659,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6571,7 +7671,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6584,7 +7684,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -6613,7 +7713,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6625,7 +7725,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6638,7 +7738,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -6671,7 +7771,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6683,7 +7783,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6696,7 +7796,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -6758,7 +7858,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6770,7 +7870,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6783,12 +7883,306 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RemoveSink) GetSink() string {
 	if x != nil {
 		return x.Sink
+	}
+	return ""
+}
+
+// Ingest stores messages of a source together with its position, from LevelSources on. It is
+// rejected with CONFLICT unless it follows the last one that was applied, which fences a former
+// leader. The limits of mailboxes do not apply.
+type Ingest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Source        string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`      // id
+	Previous      uint64                 `protobuf:"varint,2,opt,name=previous,proto3" json:"previous,omitempty"` // SourceState.sequence
+	Writer        uint64                 `protobuf:"varint,3,opt,name=writer,proto3" json:"writer,omitempty"`     // random; tells a repeated command from another reader's
+	Items         []*IngestItem          `protobuf:"bytes,4,rep,name=items,proto3" json:"items,omitempty"`
+	Position      []byte                 `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"` // empty: unchanged
+	Starts        uint64                 `protobuf:"varint,6,opt,name=starts,proto3" json:"starts,omitempty"`    // as in Source
+	Resumes       uint64                 `protobuf:"varint,7,opt,name=resumes,proto3" json:"resumes,omitempty"`  // as in Source
+	Missed        int64                  `protobuf:"varint,8,opt,name=missed,proto3" json:"missed,omitempty"`    // offsets that the broker deleted before they were read
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ingest) Reset() {
+	*x = Ingest{}
+	mi := &file_messages_commands_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ingest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ingest) ProtoMessage() {}
+
+func (x *Ingest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
+func (*Ingest) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *Ingest) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *Ingest) GetPrevious() uint64 {
+	if x != nil {
+		return x.Previous
+	}
+	return 0
+}
+
+func (x *Ingest) GetWriter() uint64 {
+	if x != nil {
+		return x.Writer
+	}
+	return 0
+}
+
+func (x *Ingest) GetItems() []*IngestItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *Ingest) GetPosition() []byte {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *Ingest) GetStarts() uint64 {
+	if x != nil {
+		return x.Starts
+	}
+	return 0
+}
+
+func (x *Ingest) GetResumes() uint64 {
+	if x != nil {
+		return x.Resumes
+	}
+	return 0
+}
+
+func (x *Ingest) GetMissed() int64 {
+	if x != nil {
+		return x.Missed
+	}
+	return 0
+}
+
+// IngestItem has one of call, batch and publish.
+type IngestItem struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Call              *Enqueue               `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Batch             *EnqueueBatch          `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"`
+	Publish           *Publish               `protobuf:"bytes,3,opt,name=publish,proto3" json:"publish,omitempty"`
+	Name              string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`       // of the socket or queue
+	Origin            string                 `protobuf:"bytes,5,opt,name=origin,proto3" json:"origin,omitempty"`   // begins the reason of a dead letter, such as "source orders"
+	Invalid           string                 `protobuf:"bytes,6,opt,name=invalid,proto3" json:"invalid,omitempty"` // if set, the message becomes a dead letter for this reason
+	Letter            []byte                 `protobuf:"bytes,7,opt,name=letter,proto3" json:"letter,omitempty"`   // the ID of that dead letter; empty: the call's
+	PossibleDuplicate bool                   `protobuf:"varint,8,opt,name=possible_duplicate,json=possibleDuplicate,proto3" json:"possible_duplicate,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *IngestItem) Reset() {
+	*x = IngestItem{}
+	mi := &file_messages_commands_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IngestItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IngestItem) ProtoMessage() {}
+
+func (x *IngestItem) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
+func (*IngestItem) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+}
+
+func (x *IngestItem) GetCall() *Enqueue {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *IngestItem) GetBatch() *EnqueueBatch {
+	if x != nil {
+		return x.Batch
+	}
+	return nil
+}
+
+func (x *IngestItem) GetPublish() *Publish {
+	if x != nil {
+		return x.Publish
+	}
+	return nil
+}
+
+func (x *IngestItem) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *IngestItem) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *IngestItem) GetInvalid() string {
+	if x != nil {
+		return x.Invalid
+	}
+	return ""
+}
+
+func (x *IngestItem) GetLetter() []byte {
+	if x != nil {
+		return x.Letter
+	}
+	return nil
+}
+
+func (x *IngestItem) GetPossibleDuplicate() bool {
+	if x != nil {
+		return x.PossibleDuplicate
+	}
+	return false
+}
+
+// ForwardIngested delivers the items of an Ingest whose target is in another partition.
+type ForwardIngested struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []*IngestItem          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForwardIngested) Reset() {
+	*x = ForwardIngested{}
+	mi := &file_messages_commands_proto_msgTypes[77]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForwardIngested) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForwardIngested) ProtoMessage() {}
+
+func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[77]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
+func (*ForwardIngested) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+}
+
+func (x *ForwardIngested) GetItems() []*IngestItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+// RemoveSource deletes the position and the counts of a source.
+type RemoveSource struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Source        string                 `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"` // id
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveSource) Reset() {
+	*x = RemoveSource{}
+	mi := &file_messages_commands_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveSource) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveSource) ProtoMessage() {}
+
+func (x *RemoveSource) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
+func (*RemoveSource) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+}
+
+func (x *RemoveSource) GetSource() string {
+	if x != nil {
+		return x.Source
 	}
 	return ""
 }
@@ -6802,7 +8196,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6814,7 +8208,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6827,7 +8221,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -6853,7 +8247,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6865,7 +8259,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6878,7 +8272,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -6927,7 +8321,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6939,7 +8333,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6952,7 +8346,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -6980,7 +8374,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6992,7 +8386,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7005,7 +8399,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -7042,7 +8436,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7054,7 +8448,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7067,7 +8461,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -7156,7 +8550,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7168,7 +8562,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7181,7 +8575,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -7245,7 +8639,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7257,7 +8651,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7270,7 +8664,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -7348,7 +8742,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7360,7 +8754,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7373,7 +8767,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -7411,13 +8805,15 @@ type Changes struct {
 	Version       uint32        `protobuf:"varint,18,opt,name=version,proto3" json:"version,omitempty"`                                   // the replay rules that the runner applied; see ReplayVersion
 	Line          string        `protobuf:"bytes,19,opt,name=line,proto3" json:"line,omitempty"`                                          // where the function waits, as FILE:LINE
 	Waits         []*JournalRef `protobuf:"bytes,130,rep,name=waits,proto3" json:"waits,omitempty"`                                       // the open requests that the function awaits, up to MaxWaits
+	Items         [][]byte      `protobuf:"bytes,140,rep,name=items,proto3" json:"items,omitempty"`                                       // JSON; at most MaxTurnItems, and MaxInline bytes together
+	Replies       []*AskReply   `protobuf:"bytes,150,rep,name=replies,proto3" json:"replies,omitempty"`                                   // a journal does not record them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7429,7 +8825,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7442,7 +8838,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Changes) GetRequests() []*Request {
@@ -7550,6 +8946,81 @@ func (x *Changes) GetWaits() []*JournalRef {
 	return nil
 }
 
+func (x *Changes) GetItems() [][]byte {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *Changes) GetReplies() []*AskReply {
+	if x != nil {
+		return x.Replies
+	}
+	return nil
+}
+
+// AskReply completes an ask that a durable call has received.
+type AskReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ask           []byte                 `protobuf:"bytes,1,opt,name=ask,proto3" json:"ask,omitempty"`     // as in TurnInput
+	Value         []byte                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"` // JSON; empty with an error
+	Error         *Failure               `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AskReply) Reset() {
+	*x = AskReply{}
+	mi := &file_messages_commands_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AskReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AskReply) ProtoMessage() {}
+
+func (x *AskReply) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
+func (*AskReply) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *AskReply) GetAsk() []byte {
+	if x != nil {
+		return x.Ask
+	}
+	return nil
+}
+
+func (x *AskReply) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+func (x *AskReply) GetError() *Failure {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
 // JournalRef is the number of a request or an input.
 type JournalRef struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7560,7 +9031,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7572,7 +9043,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7585,7 +9056,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -7608,7 +9079,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7620,7 +9091,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7633,7 +9104,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -7673,7 +9144,8 @@ type Request struct {
 	// The request's number. Requests are numbered consecutively from 1 within a journal. For a method
 	// that is not durable, they are numbered within each attempt.
 	Number uint32 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	// The socket's name as the function wrote it, or the workflow's name.
+	// The socket's name as the function wrote it, or the workflow's name. For an answer or ask that
+	// is not for a child, the ID of the receiving call.
 	Target string `protobuf:"bytes,3,opt,name=target,proto3" json:"target,omitempty"`
 	// For a durable function, a 16-byte hash by which a replay recognizes the request.
 	Digest []byte `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -7683,7 +9155,8 @@ type Request struct {
 	Line string `protobuf:"bytes,6,opt,name=line,proto3" json:"line,omitempty"`
 	// Whether the durable function was waiting for this request when the turn ended.
 	Awaited bool `protobuf:"varint,7,opt,name=awaited,proto3" json:"awaited,omitempty"`
-	// For a cancellation, the number of the request to cancel.
+	// For a cancellation, the number of the request to cancel. For an answer or ask to a child, the
+	// number of the request that submitted the child.
 	Of uint32 `protobuf:"varint,8,opt,name=of,proto3" json:"of,omitempty"`
 	// The call's arguments, or the workflow's input.
 	Arguments *Arguments `protobuf:"bytes,9,opt,name=arguments,proto3" json:"arguments,omitempty"`
@@ -7699,6 +9172,14 @@ type Request struct {
 	Tags []string `protobuf:"bytes,110,rep,name=tags,proto3" json:"tags,omitempty"`
 	// Overrides the socket's retry settings and time limit for the child.
 	Policy *StepPolicy `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`
+	// For an answer or ask, the event's name. The value is the only argument.
+	Event string `protobuf:"bytes,150,opt,name=event,proto3" json:"event,omitempty"`
+	// For an answer to a workflow, the path of the waiting part.
+	Path string `protobuf:"bytes,151,opt,name=path,proto3" json:"path,omitempty"`
+	// If set, the answer refuses the event for this reason.
+	Refusal *string `protobuf:"bytes,152,opt,name=refusal,proto3,oneof" json:"refusal,omitempty"`
+	// Whether the processor may answer the event in the calls of any user. The node sets this field.
+	AnyOwner bool `protobuf:"varint,153,opt,name=any_owner,json=anyOwner,proto3" json:"any_owner,omitempty"`
 	// The target socket's ID. The node sets this field and the next three.
 	Socket string `protobuf:"bytes,20,opt,name=socket,proto3" json:"socket,omitempty"`
 	// The target socket's name.
@@ -7716,7 +9197,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7728,7 +9209,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7741,7 +9222,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -7849,6 +9330,34 @@ func (x *Request) GetPolicy() *StepPolicy {
 	return nil
 }
 
+func (x *Request) GetEvent() string {
+	if x != nil {
+		return x.Event
+	}
+	return ""
+}
+
+func (x *Request) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *Request) GetRefusal() string {
+	if x != nil && x.Refusal != nil {
+		return *x.Refusal
+	}
+	return ""
+}
+
+func (x *Request) GetAnyOwner() bool {
+	if x != nil {
+		return x.AnyOwner
+	}
+	return false
+}
+
 func (x *Request) GetSocket() string {
 	if x != nil {
 		return x.Socket
@@ -7897,7 +9406,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7909,7 +9418,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7922,7 +9431,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -7964,7 +9473,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7976,7 +9485,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7989,7 +9498,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -8064,14 +9573,16 @@ type TurnInput struct {
 	// The user who answered the event or cancelled the call.
 	By string `protobuf:"bytes,9,opt,name=by,proto3" json:"by,omitempty"`
 	// For a cancellation, the reason.
-	Reason        string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	// If the answer expects a reply, the 16-byte ID of the ask.
+	Ask           []byte `protobuf:"bytes,11,opt,name=ask,proto3" json:"ask,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8083,7 +9594,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8096,7 +9607,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -8169,6 +9680,13 @@ func (x *TurnInput) GetReason() string {
 	return ""
 }
 
+func (x *TurnInput) GetAsk() []byte {
+	if x != nil {
+		return x.Ask
+	}
+	return nil
+}
+
 // One turn of a durable function, which is its execution from one wait to the next. It records the
 // inputs that the function received and the requests that it made.
 type Turn struct {
@@ -8193,14 +9711,16 @@ type Turn struct {
 	UnreadAnswers bool `protobuf:"varint,9,opt,name=unread_answers,json=unreadAnswers,proto3" json:"unread_answers,omitempty"`
 	// If an answer arrived before the turn's time but was left for a later turn, when it arrived, in
 	// Unix microseconds. Otherwise 0.
-	NextAnswer    int64 `protobuf:"varint,10,opt,name=next_answer,json=nextAnswer,proto3" json:"next_answer,omitempty"`
+	NextAnswer int64 `protobuf:"varint,10,opt,name=next_answer,json=nextAnswer,proto3" json:"next_answer,omitempty"`
+	// The number of the attempt that committed the turn, or 0 if it was not recorded.
+	Attempt       uint32 `protobuf:"varint,140,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8212,7 +9732,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8225,7 +9745,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -8298,6 +9818,13 @@ func (x *Turn) GetNextAnswer() int64 {
 	return 0
 }
 
+func (x *Turn) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
 // TurnStart is what a worker needs to run a turn.
 type TurnStart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8309,13 +9836,14 @@ type TurnStart struct {
 	Upgrade       bool                   `protobuf:"varint,6,opt,name=upgrade,proto3" json:"upgrade,omitempty"` // the turn runs on new code, and the last recorded deadline may differ
 	Runtime       string                 `protobuf:"bytes,7,opt,name=runtime,proto3" json:"runtime,omitempty"`  // as in Changes, of the first turn; empty before it
 	Version       uint32                 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"` // the replay rules of the round; 0 means 1
+	Step          *StepStart             `protobuf:"bytes,140,opt,name=step,proto3" json:"step,omitempty"`      // if set, the attempt runs a step; turn then has only the number after the step's turn
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8327,7 +9855,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8340,7 +9868,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -8399,6 +9927,82 @@ func (x *TurnStart) GetVersion() uint32 {
 	return 0
 }
 
+func (x *TurnStart) GetStep() *StepStart {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
+// StepStart names the request whose closure an attempt runs, after a replay of the parent if needed.
+type StepStart struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Parent        []byte                 `protobuf:"bytes,1,opt,name=parent,proto3" json:"parent,omitempty"`
+	Kind          FunctionKind           `protobuf:"varint,2,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"` // the parent's
+	Request       uint32                 `protobuf:"varint,3,opt,name=request,proto3" json:"request,omitempty"`
+	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepStart) Reset() {
+	*x = StepStart{}
+	mi := &file_messages_commands_proto_msgTypes[97]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepStart) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepStart) ProtoMessage() {}
+
+func (x *StepStart) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[97]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
+func (*StepStart) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+}
+
+func (x *StepStart) GetParent() []byte {
+	if x != nil {
+		return x.Parent
+	}
+	return nil
+}
+
+func (x *StepStart) GetKind() FunctionKind {
+	if x != nil {
+		return x.Kind
+	}
+	return FunctionKind_FUNCTION_PLAIN
+}
+
+func (x *StepStart) GetRequest() uint32 {
+	if x != nil {
+		return x.Request
+	}
+	return 0
+}
+
+func (x *StepStart) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // Orphan notifies a failed child that its parent never saw the failure. It becomes a dead letter.
 type Orphan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8409,7 +10013,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8421,7 +10025,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8434,7 +10038,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -8457,7 +10061,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8469,7 +10073,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8482,7 +10086,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -8526,7 +10130,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8538,7 +10142,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8551,7 +10155,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -8618,7 +10222,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8630,7 +10234,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8643,7 +10247,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -8846,7 +10450,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8858,7 +10462,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8871,7 +10475,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -8900,7 +10504,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8912,7 +10516,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8925,7 +10529,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -8959,7 +10563,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8971,7 +10575,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8984,7 +10588,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -9003,7 +10607,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9015,7 +10619,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9028,7 +10632,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -9044,7 +10648,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9056,7 +10660,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9069,7 +10673,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Create) GetObject() *Object {
@@ -9115,7 +10719,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9127,7 +10731,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9140,7 +10744,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *By) GetUser() string {
@@ -9216,7 +10820,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9228,7 +10832,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9241,7 +10845,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Function) GetName() string {
@@ -9342,7 +10946,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9354,7 +10958,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9367,7 +10971,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Parameter) GetName() string {
@@ -9418,13 +11022,16 @@ type Update struct {
 	Force         bool                   `protobuf:"varint,7,opt,name=force,proto3" json:"force,omitempty"`        // the new code's manifest may delete actor state, from LevelManifests on
 	Sockets       []*AppSocket           `protobuf:"bytes,8,rep,name=sockets,proto3" json:"sockets,omitempty"`     // when Processor.manage_sockets is set: what the previous code declares
 	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
+	SkipCanary    bool                   `protobuf:"varint,210,opt,name=skip_canary,json=skipCanary,proto3" json:"skip_canary,omitempty"`
+	Settings      *StagedSettings        `protobuf:"bytes,211,opt,name=settings,proto3" json:"settings,omitempty"` // applied when the new code serves
+	Sealing       bool                   `protobuf:"varint,212,opt,name=sealing,proto3" json:"sealing,omitempty"`  // it only encrypts or hashes credentials, so a lock allows it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9436,7 +11043,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9449,7 +11056,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Update) GetKind() Kind {
@@ -9515,6 +11122,27 @@ func (x *Update) GetBy() *By {
 	return nil
 }
 
+func (x *Update) GetSkipCanary() bool {
+	if x != nil {
+		return x.SkipCanary
+	}
+	return false
+}
+
+func (x *Update) GetSettings() *StagedSettings {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *Update) GetSealing() bool {
+	if x != nil {
+		return x.Sealing
+	}
+	return false
+}
+
 // Delete removes an object. What depends on it must go first, or with force.
 type Delete struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9529,7 +11157,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9541,7 +11169,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9554,7 +11182,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -9605,7 +11233,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9617,7 +11245,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9630,7 +11258,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -9665,7 +11293,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9677,7 +11305,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9690,7 +11318,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -9724,7 +11352,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9736,7 +11364,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9749,7 +11377,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -9815,7 +11443,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9827,7 +11455,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9840,7 +11468,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -9885,7 +11513,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9897,7 +11525,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9910,7 +11538,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -9941,6 +11569,189 @@ func (x *ReviewManifest) GetRefusal() *ErrorInfo {
 	return nil
 }
 
+// StagedSettings has the socket settings that two commits of a module without manifests declare.
+type StagedSettings struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Before        []*Socket              `protobuf:"bytes,1,rep,name=before,proto3" json:"before,omitempty"`
+	After         []*Socket              `protobuf:"bytes,2,rep,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StagedSettings) Reset() {
+	*x = StagedSettings{}
+	mi := &file_messages_commands_proto_msgTypes[117]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StagedSettings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StagedSettings) ProtoMessage() {}
+
+func (x *StagedSettings) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[117]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
+func (*StagedSettings) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+}
+
+func (x *StagedSettings) GetBefore() []*Socket {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *StagedSettings) GetAfter() []*Socket {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+// Rollback ends a processor's pending update, or else deploys its previous code.
+type Rollback struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`       // the processor's expected resolved_commit
+	Settings      *StagedSettings        `protobuf:"bytes,3,opt,name=settings,proto3" json:"settings,omitempty"`
+	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Rollback) Reset() {
+	*x = Rollback{}
+	mi := &file_messages_commands_proto_msgTypes[118]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Rollback) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Rollback) ProtoMessage() {}
+
+func (x *Rollback) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[118]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
+func (*Rollback) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+}
+
+func (x *Rollback) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *Rollback) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *Rollback) GetSettings() *StagedSettings {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *Rollback) GetBy() *By {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+// DecideCanary promotes or rejects a running canary.
+type DecideCanary struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Id            uint64                 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`              // as in CanaryRun
+	Rejection     string                 `protobuf:"bytes,3,opt,name=rejection,proto3" json:"rejection,omitempty"` // the reason; empty for a promotion
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DecideCanary) Reset() {
+	*x = DecideCanary{}
+	mi := &file_messages_commands_proto_msgTypes[119]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DecideCanary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DecideCanary) ProtoMessage() {}
+
+func (x *DecideCanary) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[119]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
+func (*DecideCanary) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+}
+
+func (x *DecideCanary) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *DecideCanary) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *DecideCanary) GetRejection() string {
+	if x != nil {
+		return x.Rejection
+	}
+	return ""
+}
+
 // SetTargets sets the number of slots of processors with automatic concurrency, from LevelDemand on.
 type SetTargets struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9951,7 +11762,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9963,7 +11774,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9976,7 +11787,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -9996,7 +11807,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10008,7 +11819,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10021,7 +11832,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -10051,7 +11862,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10063,7 +11874,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10076,7 +11887,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -10111,7 +11922,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10123,7 +11934,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10136,7 +11947,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -10165,7 +11976,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10177,7 +11988,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10190,7 +12001,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -10218,7 +12029,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10230,7 +12041,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10243,7 +12054,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Point) GetX() int32 {
@@ -10275,7 +12086,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10287,7 +12098,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10300,7 +12111,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -10379,7 +12190,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10391,7 +12202,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10404,7 +12215,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Report) GetNode() string {
@@ -10455,7 +12266,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10467,7 +12278,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10480,7 +12291,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -10581,7 +12392,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10593,7 +12404,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10606,7 +12417,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -10655,7 +12466,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10667,7 +12478,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10680,7 +12491,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -10688,6 +12499,52 @@ func (x *RaiseFeatureLevel) GetLevel() uint32 {
 		return x.Level
 	}
 	return 0
+}
+
+// RecordBackup stores the progress of the continuous backup, for the next leader. It pauses the
+// network if the status names a successor.
+type RecordBackup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Status        *BackupStatus          `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"` // ignored unless its `to` and `since` are the stored ones
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordBackup) Reset() {
+	*x = RecordBackup{}
+	mi := &file_messages_commands_proto_msgTypes[131]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordBackup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordBackup) ProtoMessage() {}
+
+func (x *RecordBackup) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[131]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
+func (*RecordBackup) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+}
+
+func (x *RecordBackup) GetStatus() *BackupStatus {
+	if x != nil {
+		return x.Status
+	}
+	return nil
 }
 
 // SetFeatureLevel tells a partition the network's level.
@@ -10700,7 +12557,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10712,7 +12569,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10725,7 +12582,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -10749,7 +12606,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10761,7 +12618,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10774,7 +12631,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Replica) GetNode() string {
@@ -10825,7 +12682,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10837,7 +12694,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10850,7 +12707,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -10907,7 +12764,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10919,7 +12776,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10932,7 +12789,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -11016,7 +12873,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11028,7 +12885,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11041,7 +12898,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Location) GetPath() string {
@@ -11084,6 +12941,7 @@ type Reply struct {
 	//	*Reply_Call
 	//	*Reply_Replies
 	//	*Reply_ChunkPut
+	//	*Reply_Ticked
 	//	*Reply_Blobs
 	//	*Reply_State
 	Result        isReply_Result `protobuf_oneof:"result"`
@@ -11093,7 +12951,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11105,7 +12963,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11118,7 +12976,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -11189,6 +13047,15 @@ func (x *Reply) GetChunkPut() *ChunkPut {
 	return nil
 }
 
+func (x *Reply) GetTicked() *Ticked {
+	if x != nil {
+		if x, ok := x.Result.(*Reply_Ticked); ok {
+			return x.Ticked
+		}
+	}
+	return nil
+}
+
 func (x *Reply) GetBlobs() *BlobRecords {
 	if x != nil {
 		if x, ok := x.Result.(*Reply_Blobs); ok {
@@ -11235,6 +13102,10 @@ type Reply_ChunkPut struct {
 	ChunkPut *ChunkPut `protobuf:"bytes,56,opt,name=chunk_put,json=chunkPut,proto3,oneof"`
 }
 
+type Reply_Ticked struct {
+	Ticked *Ticked `protobuf:"bytes,74,opt,name=ticked,proto3,oneof"`
+}
+
 type Reply_Blobs struct {
 	Blobs *BlobRecords `protobuf:"bytes,220,opt,name=blobs,proto3,oneof"`
 }
@@ -11255,6 +13126,8 @@ func (*Reply_Replies) isReply_Result() {}
 
 func (*Reply_ChunkPut) isReply_Result() {}
 
+func (*Reply_Ticked) isReply_Result() {}
+
 func (*Reply_Blobs) isReply_Result() {}
 
 func (*Reply_State) isReply_Result() {}
@@ -11269,7 +13142,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11281,7 +13154,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11294,7 +13167,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -11314,7 +13187,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11326,7 +13199,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11339,7 +13212,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -11362,7 +13235,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11374,7 +13247,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11387,7 +13260,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -11437,7 +13310,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11449,7 +13322,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11462,7 +13335,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -11504,7 +13377,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11516,7 +13389,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11529,7 +13402,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -11556,7 +13429,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11568,7 +13441,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11581,7 +13454,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Completed) GetStale() bool {
@@ -11607,7 +13480,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11619,7 +13492,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11632,7 +13505,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -11659,7 +13532,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11671,7 +13544,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11684,7 +13557,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -11768,13 +13641,14 @@ type Start struct {
 	Crashes       uint32                 `protobuf:"varint,111,opt,name=crashes,proto3" json:"crashes,omitempty"`
 	Lost          uint32                 `protobuf:"varint,112,opt,name=lost,proto3" json:"lost,omitempty"`
 	MaxRetries    uint32                 `protobuf:"varint,113,opt,name=max_retries,json=maxRetries,proto3" json:"max_retries,omitempty"` // the retries that the call's settings allow
+	Canary        bool                   `protobuf:"varint,210,opt,name=canary,proto3" json:"canary,omitempty"`                           // code is that of a canary
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11786,7 +13660,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11799,7 +13673,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Start) GetSession() string {
@@ -12005,6 +13879,13 @@ func (x *Start) GetMaxRetries() uint32 {
 	return 0
 }
 
+func (x *Start) GetCanary() bool {
+	if x != nil {
+		return x.Canary
+	}
+	return false
+}
+
 // Abort asks a slot to stop an attempt that was cancelled.
 type Abort struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -12018,7 +13899,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12030,7 +13911,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12043,7 +13924,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Abort) GetSession() string {
@@ -12074,6 +13955,51 @@ func (x *Abort) GetAttempt() uint32 {
 	return 0
 }
 
+// ItemsAdded reports that a call has new items.
+type ItemsAdded struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ItemsAdded) Reset() {
+	*x = ItemsAdded{}
+	mi := &file_messages_commands_proto_msgTypes[148]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ItemsAdded) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ItemsAdded) ProtoMessage() {}
+
+func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[148]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
+func (*ItemsAdded) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+}
+
+func (x *ItemsAdded) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
 // Scheduled says how a schedule stands, after it was changed or has fired.
 type Scheduled struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -12084,7 +14010,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12096,7 +14022,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12109,7 +14035,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -12117,6 +14043,43 @@ func (x *Scheduled) GetState() *ScheduleState {
 		return x.State
 	}
 	return nil
+}
+
+// ScheduleDue notifies the leader that a named schedule may be due earlier than it had planned.
+type ScheduleDue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleDue) Reset() {
+	*x = ScheduleDue{}
+	mi := &file_messages_commands_proto_msgTypes[150]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleDue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleDue) ProtoMessage() {}
+
+func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[150]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
+func (*ScheduleDue) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -12129,7 +14092,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12141,7 +14104,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12154,7 +14117,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -12180,7 +14143,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12192,7 +14155,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12205,7 +14168,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -12256,7 +14219,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12268,7 +14231,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12281,7 +14244,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *AppSocket) GetName() string {
@@ -12315,7 +14278,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12327,7 +14290,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12340,7 +14303,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -12384,7 +14347,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12396,7 +14359,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12409,7 +14372,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -12458,7 +14421,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12470,7 +14433,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12483,7 +14446,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -12560,7 +14523,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12572,7 +14535,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12585,7 +14548,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -12614,7 +14577,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12626,7 +14589,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12639,7 +14602,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -12659,7 +14622,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12671,7 +14634,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12684,7 +14647,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -12707,7 +14670,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12719,7 +14682,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12732,7 +14695,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -12775,7 +14738,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12787,7 +14750,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12800,7 +14763,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -12862,7 +14825,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xb4\x10\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xeb\x10\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -12949,7 +14912,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\rhas_artifacts\x18\xdd\x01 \x01(\bR\fhasArtifacts\x12&\n" +
 	"\x0eretained_bytes\x18\xde\x01 \x01(\x04R\rretainedBytes\x12+\n" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x1b\n" +
-	"\bblocking\x18\x82\x01 \x01(\bR\bblocking\"\xf8\x03\n" +
+	"\bblocking\x18\x82\x01 \x01(\bR\bblocking\x12\x1e\n" +
+	"\n" +
+	"seen_state\x18\x84\x02 \x01(\fR\tseenState\x12\x15\n" +
+	"\x05asked\x18\x96\x01 \x01(\fR\x05asked\"\xa5\x04\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x16\n" +
@@ -12971,7 +14937,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"supervised\x18\x82\x01 \x01(\bR\n" +
 	"supervised\x125\n" +
-	"\tinherited\x18\x83\x01 \x01(\v2\x16.flow.v1.InheritedCodeR\tinherited\"E\n" +
+	"\tinherited\x18\x83\x01 \x01(\v2\x16.flow.v1.InheritedCodeR\tinherited\x12+\n" +
+	"\aclosure\x18\x8c\x01 \x01(\v2\x10.flow.v1.ClosureR\aclosure\"C\n" +
+	"\aClosure\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x10\n" +
+	"\x03tag\x18\x03 \x01(\rR\x03tag\"E\n" +
 	"\rInheritedCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\"x\n" +
@@ -12993,12 +14964,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
-	"_timelimit\"_\n" +
+	"_timelimit\"\xb8\x01\n" +
 	"\aAwaited\x12\x14\n" +
 	"\x05event\x18\x01 \x01(\tR\x05event\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until\"\x95\x05\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
+	"\areplies\x18\x05 \x01(\bR\areplies\x12!\n" +
+	"\fhas_question\x18\x06 \x01(\bR\vhasQuestion\x12\x1a\n" +
+	"\bquestion\x18\a \x01(\fR\bquestion\"\xb6\x05\n" +
 	"\aArrival\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -13028,7 +15002,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06reason\x18\x15 \x01(\tR\x06reason\x12\x18\n" +
 	"\aexpires\x18\x16 \x01(\x03R\aexpires\x12\x18\n" +
 	"\acontent\x18\x17 \x01(\fR\acontent\x120\n" +
-	"\targuments\x18) \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x14\n" +
+	"\targuments\x18) \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x1f\n" +
+	"\vrouting_key\x18* \x01(\tR\n" +
+	"routingKey\x12\x14\n" +
 	"\x05trace\x18F \x01(\fR\x05trace\"\xf3\x03\n" +
 	"\aEnqueue\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
@@ -13177,7 +15153,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bworkflow\x18\x01 \x01(\fR\bworkflow\x12\x14\n" +
 	"\x05pause\x18\x02 \x01(\bR\x05pause\x12\x0e\n" +
 	"\x02by\x18\x03 \x01(\tR\x02by\x12\x18\n" +
-	"\aupgrade\x18\x04 \x01(\bR\aupgrade:\f\x8a\xb5\x18\b\b(\x10\x01\x18\x00 \x01\"\xc2\x01\n" +
+	"\aupgrade\x18\x04 \x01(\bR\aupgrade:\f\x8a\xb5\x18\b\b(\x10\x01\x18\x00 \x01\"\xf7\x01\n" +
 	"\x06Answer\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\fR\bworkflow\x12\x14\n" +
 	"\x05event\x18\x02 \x01(\tR\x05event\x12\x12\n" +
@@ -13186,7 +15162,21 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06refuse\x18\x05 \x01(\bR\x06refuse\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x0e\n" +
 	"\x02by\x18\a \x01(\tR\x02by\x12\x0e\n" +
-	"\x02id\x18\b \x01(\tR\x02id:\f\x8a\xb5\x18\b\b)\x10\x01\x18\x01 \x00\"\xa6\x01\n" +
+	"\x02id\x18\b \x01(\tR\x02id\x12\x1b\n" +
+	"\tany_owner\x18\t \x01(\bR\banyOwner\x12\x16\n" +
+	"\x06sender\x18\n" +
+	" \x01(\fR\x06sender:\f\x8a\xb5\x18\b\b)\x10\x01\x18\x01 \x00\"\x85\x01\n" +
+	"\x03Ask\x12'\n" +
+	"\x06answer\x18\x01 \x01(\v2\x0f.flow.v1.AnswerR\x06answer\x12$\n" +
+	"\x04call\x18\x02 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12!\n" +
+	"\x04step\x18\x03 \x01(\v2\r.flow.v1.StepR\x04step:\f\x8a\xb5\x18\b\bC\x10\x01\x18\x01 \x01\"q\n" +
+	"\fAnswerSocket\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04tags\x18\x02 \x03(\tR\x04tags\x12'\n" +
+	"\x06answer\x18\x03 \x01(\v2\x0f.flow.v1.AnswerR\x06answer:\f\x8a\xb5\x18\b\bD\x10\x01\x18\x01 \x01\"C\n" +
+	"\vUndelivered\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x12\n" +
+	"\x04note\x18\x02 \x01(\tR\x04note:\f\x8a\xb5\x18\b\bE\x10\x01\x18\x00 \x00\"\xa6\x01\n" +
 	"\tBeginStep\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -13208,14 +15198,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\asources\x18\x02 \x03(\tR\asources\x12\x12\n" +
 	"\x04full\x18\x03 \x01(\bR\x04full\x12\x16\n" +
 	"\x06exempt\x18\x04 \x03(\fR\x06exempt\x12(\n" +
-	"\x10no_longer_exempt\x18\x05 \x03(\fR\x0enoLongerExempt:\f\x8a\xb5\x18\b\b\x0f\x10\x01\x18\x00 \x01\"\xa0\x01\n" +
+	"\x10no_longer_exempt\x18\x05 \x03(\fR\x0enoLongerExempt:\f\x8a\xb5\x18\b\b\x0f\x10\x01\x18\x00 \x01\"\xbf\x01\n" +
 	"\bPutChunk\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12\x14\n" +
 	"\x05index\x18\x03 \x01(\rR\x05index\x12\x12\n" +
 	"\x04data\x18\x04 \x01(\fR\x04data\x12\x16\n" +
 	"\x06client\x18\x05 \x01(\bR\x06client\x12\x14\n" +
-	"\x05blobs\x18\x06 \x01(\fR\x05blobs:\x14\x8a\xb5\x18\x10\b\x1f\x10\x01\x18\x01 \x01*\x06client\"\x88\x03\n" +
+	"\x05blobs\x18\x06 \x01(\fR\x05blobs\x12\x1d\n" +
+	"\n" +
+	"join_token\x18\a \x01(\tR\tjoinToken:\x14\x8a\xb5\x18\x10\b\x1f\x10\x01\x18\x01 \x01*\x06client\"\x88\x03\n" +
 	"\fEnqueueBatch\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\fR\x05first\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x120\n" +
@@ -13295,7 +15287,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04wall\x18\x01 \x01(\x03R\x04wall:\f\x8a\xb5\x18\b\b\b\x10\x01\x18\x00 \x01\"F\n" +
 	"\bClockGap\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x16\n" +
-	"\x06length\x18\x02 \x01(\x03R\x06length:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"\xdd\x03\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"\x8c\x04\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -13315,7 +15307,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vconcurrency\x18* \x01(\x05R\vconcurrency\x12!\n" +
 	"\x04code\x18+ \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
 	"\x05since\x18, \x01(\x04R\x05since\x12\x16\n" +
-	"\x06strict\x18P \x01(\bR\x06strict:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"h\n" +
+	"\x06strict\x18P \x01(\bR\x06strict\x12-\n" +
+	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryRouteR\x06canary:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"l\n" +
+	"\vCanaryRoute\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
+	"\x05share\x18\x02 \x01(\rR\x05share\x12!\n" +
+	"\x04code\x18\x03 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
+	"\x05added\x18\x04 \x03(\tR\x05added\"h\n" +
 	"\n" +
 	"RetainCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
@@ -13398,7 +15396,65 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\targuments\x18\x05 \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x16\n" +
 	"\x06misfit\x18\x06 \x01(\tR\x06misfit\x12\x16\n" +
 	"\x06missed\x18\a \x01(\x04R\x06missed\x12\x16\n" +
-	"\x06begins\x18\b \x01(\x03R\x06begins:\f\x8a\xb5\x18\b\b\x14\x10\x01\x18\x00 \x01\"\x83\x01\n" +
+	"\x06begins\x18\b \x01(\x03R\x06begins:\f\x8a\xb5\x18\b\b\x14\x10\x01\x18\x00 \x01\"\xd6\x03\n" +
+	"\rNamedSchedule\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04cron\x18\x02 \x01(\tR\x04cron\x12\x1a\n" +
+	"\btimezone\x18\x03 \x01(\tR\btimezone\x12\x1a\n" +
+	"\binterval\x18\x04 \x01(\x03R\binterval\x12#\n" +
+	"\rskips_overlap\x18\x05 \x01(\bR\fskipsOverlap\x12%\n" +
+	"\x04call\x18\x06 \x01(\v2\x11.flow.v1.TickCallR\x04call\x12\x19\n" +
+	"\bowner_id\x18\a \x01(\tR\aownerId\x12\x16\n" +
+	"\x06paused\x18\b \x01(\bR\x06paused\x12\x16\n" +
+	"\x06origin\x18\t \x01(\x03R\x06origin\x12\x14\n" +
+	"\x05since\x18\n" +
+	" \x01(\x03R\x05since\x12\x1a\n" +
+	"\brevision\x18\v \x01(\x04R\brevision\x12\x12\n" +
+	"\x04next\x18\f \x01(\x03R\x04next\x12\x12\n" +
+	"\x04last\x18\r \x01(\x03R\x04last\x12\x14\n" +
+	"\x05fired\x18\x0e \x01(\x03R\x05fired\x12\x14\n" +
+	"\x05calls\x18\x0f \x01(\x04R\x05calls\x12\x18\n" +
+	"\askipped\x18\x10 \x01(\x04R\askipped\x12\x16\n" +
+	"\x06reason\x18\x11 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06socket\x18\x12 \x01(\tR\x06socket\"q\n" +
+	"\bTickCall\x120\n" +
+	"\targuments\x18\x01 \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12\x1d\n" +
+	"\n" +
+	"tells_time\x18\x02 \x01(\bR\ttellsTime\x12\x14\n" +
+	"\x05owner\x18\x03 \x01(\tR\x05owner\"\xfe\x01\n" +
+	"\x0eChangeSchedule\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x12\x17\n" +
+	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x1b\n" +
+	"\tany_owner\x18\x05 \x01(\bR\banyOwner\x12*\n" +
+	"\x03set\x18\x06 \x01(\v2\x16.flow.v1.NamedScheduleH\x00R\x03set\x12\x18\n" +
+	"\x06paused\x18\a \x01(\bH\x00R\x06paused\x12\x18\n" +
+	"\x06delete\x18\b \x01(\bH\x00R\x06delete:\f\x8a\xb5\x18\b\bJ\x10\x01\x18\x00 \x01B\b\n" +
+	"\x06change\"w\n" +
+	"\rFireSchedules\x12(\n" +
+	"\x05ticks\x18\x01 \x03(\v2\x12.flow.v1.NamedTickR\x05ticks\x12\x14\n" +
+	"\x05clock\x18\x02 \x01(\x03R\x05clock\x12\x18\n" +
+	"\arewound\x18\x03 \x01(\bR\arewound:\f\x8a\xb5\x18\b\bK\x10\x01\x18\x00 \x01\"\xc3\x01\n" +
+	"\tNamedTick\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
+	"\brevision\x18\x03 \x01(\x04R\brevision\x12\x10\n" +
+	"\x03due\x18\x04 \x01(\x03R\x03due\x12\x18\n" +
+	"\anominal\x18\x05 \x01(\x03R\anominal\x12\x12\n" +
+	"\x04next\x18\x06 \x01(\x03R\x04next\x12\x16\n" +
+	"\x06missed\x18\a \x01(\x04R\x06missed\x12\x16\n" +
+	"\x06misfit\x18\b \x01(\tR\x06misfit\"\x81\x01\n" +
+	"\bBackfill\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
+	"\x04call\x18\x03 \x01(\v2\x11.flow.v1.TickCallR\x04call\x12\x14\n" +
+	"\x05ticks\x18\x04 \x03(\x03R\x05ticks:\f\x8a\xb5\x18\b\bL\x10\x01\x18\x01 \x01\"\x94\x01\n" +
+	"\x06Ticked\x12\x12\n" +
+	"\x04done\x18\x01 \x01(\rR\x04done\x12\x14\n" +
+	"\x05calls\x18\x02 \x01(\rR\x05calls\x122\n" +
+	"\bschedule\x18\x03 \x01(\v2\x16.flow.v1.NamedScheduleR\bschedule\x12,\n" +
+	"\astopped\x18\x04 \x01(\v2\x12.flow.v1.ErrorInfoR\astopped\"\x83\x01\n" +
 	"\tRetention\x12\x10\n" +
 	"\x03age\x18\x01 \x01(\x03R\x03age\x12\x14\n" +
 	"\x05calls\x18\x02 \x01(\x03R\x05calls\x12\x19\n" +
@@ -13442,7 +15498,30 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\askipped\x18\a \x01(\x04R\askipped\".\n" +
 	"\n" +
 	"RemoveSink\x12\x12\n" +
-	"\x04sink\x18\x01 \x01(\tR\x04sink:\f\x8a\xb5\x18\b\b.\x10\x01\x18\x00 \x01\"=\n" +
+	"\x04sink\x18\x01 \x01(\tR\x04sink:\f\x8a\xb5\x18\b\b.\x10\x01\x18\x00 \x01\"\xf3\x01\n" +
+	"\x06Ingest\x12\x16\n" +
+	"\x06source\x18\x01 \x01(\tR\x06source\x12\x1a\n" +
+	"\bprevious\x18\x02 \x01(\x04R\bprevious\x12\x16\n" +
+	"\x06writer\x18\x03 \x01(\x04R\x06writer\x12)\n" +
+	"\x05items\x18\x04 \x03(\v2\x13.flow.v1.IngestItemR\x05items\x12\x1a\n" +
+	"\bposition\x18\x05 \x01(\fR\bposition\x12\x16\n" +
+	"\x06starts\x18\x06 \x01(\x04R\x06starts\x12\x18\n" +
+	"\aresumes\x18\a \x01(\x04R\aresumes\x12\x16\n" +
+	"\x06missed\x18\b \x01(\x03R\x06missed:\f\x8a\xb5\x18\b\b=\x10\x01\x18\x01 \x01\"\x98\x02\n" +
+	"\n" +
+	"IngestItem\x12$\n" +
+	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12+\n" +
+	"\x05batch\x18\x02 \x01(\v2\x15.flow.v1.EnqueueBatchR\x05batch\x12*\n" +
+	"\apublish\x18\x03 \x01(\v2\x10.flow.v1.PublishR\apublish\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\x12\x16\n" +
+	"\x06origin\x18\x05 \x01(\tR\x06origin\x12\x18\n" +
+	"\ainvalid\x18\x06 \x01(\tR\ainvalid\x12\x16\n" +
+	"\x06letter\x18\a \x01(\fR\x06letter\x12-\n" +
+	"\x12possible_duplicate\x18\b \x01(\bR\x11possibleDuplicate\"J\n" +
+	"\x0fForwardIngested\x12)\n" +
+	"\x05items\x18\x01 \x03(\v2\x13.flow.v1.IngestItemR\x05items:\f\x8a\xb5\x18\b\b>\x10\x01\x18\x00 \x01\"4\n" +
+	"\fRemoveSource\x12\x16\n" +
+	"\x06source\x18\x01 \x01(\tR\x06source:\f\x8a\xb5\x18\b\b?\x10\x01\x18\x00 \x01\"=\n" +
 	"\x0fRemoveProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor:\f\x8a\xb5\x18\b\b\f\x10\x01\x18\x00 \x01\"\x91\x01\n" +
 	"\aDeliver\x12\x12\n" +
@@ -13496,7 +15575,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\v_expect_tag\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xa1\x04\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xe6\x04\n" +
 	"\aChanges\x12,\n" +
 	"\brequests\x18\x01 \x03(\v2\x10.flow.v1.RequestR\brequests\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\fR\x05state\x12!\n" +
@@ -13513,7 +15592,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aruntime\x18\x11 \x01(\tR\aruntime\x12\x18\n" +
 	"\aversion\x18\x12 \x01(\rR\aversion\x12\x12\n" +
 	"\x04line\x18\x13 \x01(\tR\x04line\x12*\n" +
-	"\x05waits\x18\x82\x01 \x03(\v2\x13.flow.v1.JournalRefR\x05waits\"$\n" +
+	"\x05waits\x18\x82\x01 \x03(\v2\x13.flow.v1.JournalRefR\x05waits\x12\x15\n" +
+	"\x05items\x18\x8c\x01 \x03(\fR\x05items\x12,\n" +
+	"\areplies\x18\x96\x01 \x03(\v2\x11.flow.v1.AskReplyR\areplies\"Z\n" +
+	"\bAskReply\x12\x10\n" +
+	"\x03ask\x18\x01 \x01(\fR\x03ask\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\x12&\n" +
+	"\x05error\x18\x03 \x01(\v2\x10.flow.v1.FailureR\x05error\"$\n" +
 	"\n" +
 	"JournalRef\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\"f\n" +
@@ -13521,7 +15606,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x03R\x05after\x12\x14\n" +
 	"\x05every\x18\x03 \x01(\x03R\x05every\x12\x16\n" +
-	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xbf\x04\n" +
+	"\x06cancel\x18\x04 \x01(\bR\x06cancel\"\xb5\x05\n" +
 	"\aRequest\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.flow.v1.RequestKindR\x04kind\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x16\n" +
@@ -13539,12 +15624,18 @@ const file_messages_commands_proto_rawDesc = "" +
 	"not_before\x18\f \x01(\x03R\tnotBefore\x12\x1a\n" +
 	"\bworkflow\x18\r \x01(\fR\bworkflow\x12\x12\n" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12+\n" +
-	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x16\n" +
+	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x15\n" +
+	"\x05event\x18\x96\x01 \x01(\tR\x05event\x12\x13\n" +
+	"\x04path\x18\x97\x01 \x01(\tR\x04path\x12\x1e\n" +
+	"\arefusal\x18\x98\x01 \x01(\tH\x00R\arefusal\x88\x01\x01\x12\x1c\n" +
+	"\tany_owner\x18\x99\x01 \x01(\bR\banyOwner\x12\x16\n" +
 	"\x06socket\x18\x14 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x15 \x01(\tR\x04name\x12\x1c\n" +
 	"\tpartition\x18\x16 \x01(\rR\tpartition\x12,\n" +
 	"\brejected\x18\x17 \x01(\v2\x10.flow.v1.FailureR\brejected\x12\x12\n" +
-	"\x04call\x18\x1e \x01(\fR\x04call\"u\n" +
+	"\x04call\x18\x1e \x01(\fR\x04callB\n" +
+	"\n" +
+	"\b_refusal\"u\n" +
 	"\bSendCall\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -13558,7 +15649,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05items\x18\x06 \x03(\fR\x05items\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\a \x01(\fR\n" +
-	"checkpoint:\f\x8a\xb5\x18\b\b6\x10\x01\x18\x00 \x01\"\x9f\x02\n" +
+	"checkpoint:\f\x8a\xb5\x18\b\b6\x10\x01\x18\x00 \x01\"\xb1\x02\n" +
 	"\tTurnInput\x12&\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x12.flow.v1.InputKindR\x04kind\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x12\n" +
@@ -13570,7 +15661,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05event\x18\b \x01(\tR\x05event\x12\x0e\n" +
 	"\x02by\x18\t \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\n" +
-	" \x01(\tR\x06reason\"\xc1\x02\n" +
+	" \x01(\tR\x06reason\x12\x10\n" +
+	"\x03ask\x18\v \x01(\fR\x03ask\"\xdc\x02\n" +
 	"\x04Turn\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12*\n" +
@@ -13583,7 +15675,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x0eunread_answers\x18\t \x01(\bR\runreadAnswers\x12\x1f\n" +
 	"\vnext_answer\x18\n" +
 	" \x01(\x03R\n" +
-	"nextAnswer\"\xe1\x01\n" +
+	"nextAnswer\x12\x19\n" +
+	"\aattempt\x18\x8c\x01 \x01(\rR\aattempt\"\x8a\x02\n" +
 	"\tTurnStart\x12!\n" +
 	"\x04turn\x18\x01 \x01(\v2\r.flow.v1.TurnR\x04turn\x12\x12\n" +
 	"\x04seed\x18\x02 \x01(\fR\x04seed\x12\x14\n" +
@@ -13592,7 +15685,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\ahistory\x18\x05 \x03(\v2\r.flow.v1.TurnR\ahistory\x12\x18\n" +
 	"\aupgrade\x18\x06 \x01(\bR\aupgrade\x12\x18\n" +
 	"\aruntime\x18\a \x01(\tR\aruntime\x12\x18\n" +
-	"\aversion\x18\b \x01(\rR\aversion\"*\n" +
+	"\aversion\x18\b \x01(\rR\aversion\x12'\n" +
+	"\x04step\x18\x8c\x01 \x01(\v2\x12.flow.v1.StepStartR\x04step\"|\n" +
+	"\tStepStart\x12\x16\n" +
+	"\x06parent\x18\x01 \x01(\fR\x06parent\x12)\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x18\n" +
+	"\arequest\x18\x03 \x01(\rR\arequest\x12\x12\n" +
+	"\x04name\x18\x04 \x01(\tR\x04name\"*\n" +
 	"\x06Orphan\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call:\f\x8a\xb5\x18\b\b7\x10\x01\x18\x00 \x01\"\x89\x01\n" +
 	"\tRerunCall\x12$\n" +
@@ -13687,7 +15786,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vhas_default\x18\x03 \x01(\bR\n" +
 	"hasDefault\x12!\n" +
 	"\fdefault_text\x18\x04 \x01(\tR\vdefaultText\x12\x12\n" +
-	"\x04type\x18\x05 \x01(\tR\x04type\"\xb8\x02\n" +
+	"\x04type\x18\x05 \x01(\tR\x04type\"\xab\x03\n" +
 	"\x06Update\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
@@ -13697,7 +15796,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tfunctions\x18\x06 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12\x14\n" +
 	"\x05force\x18\a \x01(\bR\x05force\x12,\n" +
 	"\asockets\x18\b \x03(\v2\x12.flow.v1.AppSocketR\asockets\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\f\x8a\xb5\x18\b\bi\x10\x02\x18\x00 \x00\"\x9d\x01\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by\x12 \n" +
+	"\vskip_canary\x18\xd2\x01 \x01(\bR\n" +
+	"skipCanary\x124\n" +
+	"\bsettings\x18\xd3\x01 \x01(\v2\x17.flow.v1.StagedSettingsR\bsettings\x12\x19\n" +
+	"\asealing\x18\xd4\x01 \x01(\bR\asealing:\f\x8a\xb5\x18\b\bi\x10\x02\x18\x00 \x00\"\x9d\x01\n" +
 	"\x06Delete\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -13733,7 +15836,19 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x18\n" +
 	"\aretired\x18\x03 \x03(\tR\aretired\x12,\n" +
-	"\arefusal\x18\x04 \x01(\v2\x12.flow.v1.ErrorInfoR\arefusal:\r\x8a\xb5\x18\t\b\xad\x01\x10\x02\x18\x00 \x01\"J\n" +
+	"\arefusal\x18\x04 \x01(\v2\x12.flow.v1.ErrorInfoR\arefusal:\r\x8a\xb5\x18\t\b\xad\x01\x10\x02\x18\x00 \x01\"`\n" +
+	"\x0eStagedSettings\x12'\n" +
+	"\x06before\x18\x01 \x03(\v2\x0f.flow.v1.SocketR\x06before\x12%\n" +
+	"\x05after\x18\x02 \x03(\v2\x0f.flow.v1.SocketR\x05after\"\xa1\x01\n" +
+	"\bRollback\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
+	"\x06commit\x18\x02 \x01(\tR\x06commit\x123\n" +
+	"\bsettings\x18\x03 \x01(\v2\x17.flow.v1.StagedSettingsR\bsettings\x12\x1b\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xaa\x01\x10\x02\x18\x00 \x00\"i\n" +
+	"\fDecideCanary\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x1c\n" +
+	"\trejection\x18\x03 \x01(\tR\trejection:\r\x8a\xb5\x18\t\b\xab\x01\x10\x02\x18\x00 \x01\"J\n" +
 	"\n" +
 	"SetTargets\x12-\n" +
 	"\atargets\x18\x01 \x03(\v2\x13.flow.v1.SlotTargetR\atargets:\r\x8a\xb5\x18\t\b\x91\x01\x10\x02\x18\x00 \x00\"@\n" +
@@ -13789,7 +15904,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x10preferred_leader\x18d \x01(\tR\x0fpreferredLeader\x12\x12\n" +
 	"\x04open\x18e \x01(\bR\x04open:\f\x8a\xb5\x18\b\bl\x10\x02\x18\x00 \x00\"7\n" +
 	"\x11RaiseFeatureLevel\x12\x14\n" +
-	"\x05level\x18\x01 \x01(\rR\x05level:\f\x8a\xb5\x18\b\bm\x10\x02\x18\x00 \x01\"5\n" +
+	"\x05level\x18\x01 \x01(\rR\x05level:\f\x8a\xb5\x18\b\bm\x10\x02\x18\x00 \x01\"L\n" +
+	"\fRecordBackup\x12-\n" +
+	"\x06status\x18\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06status:\r\x8a\xb5\x18\t\b\xb4\x01\x10\x02\x18\x00 \x01\"5\n" +
 	"\x0fSetFeatureLevel\x12\x14\n" +
 	"\x05level\x18\x01 \x01(\rR\x05level:\f\x8a\xb5\x18\b\b\x19\x10\x01\x18\x00 \x01\"\x8b\x01\n" +
 	"\aReplica\x12\x12\n" +
@@ -13818,7 +15935,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x12\n" +
 	"\x04line\x18\x03 \x01(\rR\x04line\x12\x16\n" +
-	"\x06column\x18\x04 \x01(\rR\x06column\"\x9f\x03\n" +
+	"\x06column\x18\x04 \x01(\rR\x06column\"\xca\x03\n" +
 	"\x05Reply\x12(\n" +
 	"\x05error\x18\x01 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\x12/\n" +
 	"\benqueued\x18\x02 \x01(\v2\x11.flow.v1.EnqueuedH\x00R\benqueued\x12,\n" +
@@ -13826,7 +15943,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tcompleted\x18\x04 \x01(\v2\x12.flow.v1.CompletedH\x00R\tcompleted\x12(\n" +
 	"\x04call\x18\x05 \x01(\v2\x12.flow.v1.CallReplyH\x00R\x04call\x12,\n" +
 	"\areplies\x18\x06 \x01(\v2\x10.flow.v1.RepliesH\x00R\areplies\x120\n" +
-	"\tchunk_put\x188 \x01(\v2\x11.flow.v1.ChunkPutH\x00R\bchunkPut\x12-\n" +
+	"\tchunk_put\x188 \x01(\v2\x11.flow.v1.ChunkPutH\x00R\bchunkPut\x12)\n" +
+	"\x06ticked\x18J \x01(\v2\x0f.flow.v1.TickedH\x00R\x06ticked\x12-\n" +
 	"\x05blobs\x18\xdc\x01 \x01(\v2\x14.flow.v1.BlobRecordsH\x00R\x05blobs\x12\x16\n" +
 	"\x05state\x189 \x01(\fH\x00R\x05stateB\b\n" +
 	"\x06result\"3\n" +
@@ -13864,7 +15982,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\bR\amessage\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x16\n" +
 	"\x06before\x18\x06 \x01(\tR\x06before\x12\x14\n" +
-	"\x05place\x18\a \x01(\x04R\x05place\"\xcf\x06\n" +
+	"\x05place\x18\a \x01(\x04R\x05place\"\xe8\x06\n" +
 	"\x05Start\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -13899,14 +16017,19 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\acrashes\x18o \x01(\rR\acrashes\x12\x12\n" +
 	"\x04lost\x18p \x01(\rR\x04lost\x12\x1f\n" +
 	"\vmax_retries\x18q \x01(\rR\n" +
-	"maxRetries:\x04\x90\xb5\x18\x01\"i\n" +
+	"maxRetries\x12\x17\n" +
+	"\x06canary\x18\xd2\x01 \x01(\bR\x06canary:\x04\x90\xb5\x18\x01\"i\n" +
 	"\x05Abort\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\fR\x04call\x12\x18\n" +
-	"\aattempt\x18\x04 \x01(\rR\aattempt:\x04\x90\xb5\x18\x01\"?\n" +
+	"\aattempt\x18\x04 \x01(\rR\aattempt:\x04\x90\xb5\x18\x01\"&\n" +
+	"\n" +
+	"ItemsAdded\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call:\x04\x90\xb5\x18\x01\"?\n" +
 	"\tScheduled\x12,\n" +
-	"\x05state\x18\x01 \x01(\v2\x16.flow.v1.ScheduleStateR\x05state:\x04\x90\xb5\x18\x01\"0\n" +
+	"\x05state\x18\x01 \x01(\v2\x16.flow.v1.ScheduleStateR\x05state:\x04\x90\xb5\x18\x01\"\x13\n" +
+	"\vScheduleDue:\x04\x90\xb5\x18\x01\"0\n" +
 	"\x05Ended\x12!\n" +
 	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call:\x04\x90\xb5\x18\x01\"\xb9\x01\n" +
 	"\bManifest\x12/\n" +
@@ -13968,12 +16091,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"\x06FAILED\x10\x06\x12\r\n" +
 	"\tCANCELLED\x10\a\x12\v\n" +
-	"\aEXPIRED\x10\b*N\n" +
+	"\aEXPIRED\x10\b*n\n" +
 	"\x04Hold\x12\r\n" +
 	"\tHOLD_NONE\x10\x00\x12\x10\n" +
 	"\fHOLD_DELAYED\x10\x01\x12\x11\n" +
 	"\rHOLD_FOLLOWER\x10\x02\x12\x12\n" +
-	"\x0eHOLD_SUSPENDED\x10\x03*b\n" +
+	"\x0eHOLD_SUSPENDED\x10\x03\x12\x10\n" +
+	"\fHOLD_STALLED\x10\x04\x12\f\n" +
+	"\bHOLD_ASK\x10\x05*b\n" +
 	"\fArrivalState\x12\x13\n" +
 	"\x0fARRIVAL_WAITING\x10\x00\x12\x14\n" +
 	"\x10ARRIVAL_CONSUMED\x10\x01\x12\x10\n" +
@@ -14008,11 +16133,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"BAD_RESULT\x10\x06\x12\r\n" +
 	"\tSUSPENDED\x10\a\x12\v\n" +
 	"\aSTALLED\x10\b\x12\x12\n" +
-	"\x0eTURN_CANCELLED\x10\t*I\n" +
+	"\x0eTURN_CANCELLED\x10\t*\x9b\x01\n" +
 	"\vRequestKind\x12\x10\n" +
 	"\fREQUEST_CALL\x10\x00\x12\x14\n" +
 	"\x10REQUEST_WORKFLOW\x10\x01\x12\x12\n" +
-	"\x0eREQUEST_CANCEL\x10\x02*A\n" +
+	"\x0eREQUEST_CANCEL\x10\x02\x12\x10\n" +
+	"\fREQUEST_STEP\x10\x03\x12\x12\n" +
+	"\x0eREQUEST_ANSWER\x10\x04\x12\x0f\n" +
+	"\vREQUEST_ASK\x10\x05\x12\x19\n" +
+	"\x15REQUEST_ANSWER_SOCKET\x10\x06*A\n" +
 	"\tInputKind\x12\x11\n" +
 	"\rINPUT_OUTCOME\x10\x00\x12\x0f\n" +
 	"\vINPUT_EVENT\x10\x01\x12\x10\n" +
@@ -14050,7 +16179,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 139)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 163)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),             // 0: flow.v1.CallState
 	(Hold)(0),                  // 1: flow.v1.Hold
@@ -14068,148 +16197,173 @@ var file_messages_commands_proto_goTypes = []any{
 	(*Event)(nil),              // 13: flow.v1.Event
 	(*Call)(nil),               // 14: flow.v1.Call
 	(*Step)(nil),               // 15: flow.v1.Step
-	(*InheritedCode)(nil),      // 16: flow.v1.InheritedCode
-	(*Loop)(nil),               // 17: flow.v1.Loop
-	(*StepPolicy)(nil),         // 18: flow.v1.StepPolicy
-	(*Awaited)(nil),            // 19: flow.v1.Awaited
-	(*Arrival)(nil),            // 20: flow.v1.Arrival
-	(*Enqueue)(nil),            // 21: flow.v1.Enqueue
-	(*Arrive)(nil),             // 22: flow.v1.Arrive
-	(*ConfigureQueue)(nil),     // 23: flow.v1.ConfigureQueue
-	(*Binding)(nil),            // 24: flow.v1.Binding
-	(*Bind)(nil),               // 25: flow.v1.Bind
-	(*RemoveQueue)(nil),        // 26: flow.v1.RemoveQueue
-	(*Publish)(nil),            // 27: flow.v1.Publish
-	(*FanOut)(nil),             // 28: flow.v1.FanOut
-	(*Copy)(nil),               // 29: flow.v1.Copy
-	(*RedriveDead)(nil),        // 30: flow.v1.RedriveDead
-	(*DropDead)(nil),           // 31: flow.v1.DropDead
-	(*EditDead)(nil),           // 32: flow.v1.EditDead
-	(*Part)(nil),               // 33: flow.v1.Part
-	(*Evaluation)(nil),         // 34: flow.v1.Evaluation
-	(*Variable)(nil),           // 35: flow.v1.Variable
-	(*StartWorkflow)(nil),      // 36: flow.v1.StartWorkflow
-	(*Rerun)(nil),              // 37: flow.v1.Rerun
-	(*Place)(nil),              // 38: flow.v1.Place
-	(*Steer)(nil),              // 39: flow.v1.Steer
-	(*Answer)(nil),             // 40: flow.v1.Answer
-	(*BeginStep)(nil),          // 41: flow.v1.BeginStep
-	(*EndedStep)(nil),          // 42: flow.v1.EndedStep
-	(*Throttle)(nil),           // 43: flow.v1.Throttle
-	(*PutChunk)(nil),           // 44: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),       // 45: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),        // 46: flow.v1.EnqueueLane
-	(*Grant)(nil),              // 47: flow.v1.Grant
-	(*Revoke)(nil),             // 48: flow.v1.Revoke
-	(*EndSession)(nil),         // 49: flow.v1.EndSession
-	(*ExpireSlots)(nil),        // 50: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),        // 51: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),         // 52: flow.v1.ForgetNode
-	(*Complete)(nil),           // 53: flow.v1.Complete
-	(*CompleteBatch)(nil),      // 54: flow.v1.CompleteBatch
-	(*Cancel)(nil),             // 55: flow.v1.Cancel
-	(*BlockParent)(nil),        // 56: flow.v1.BlockParent
-	(*Tick)(nil),               // 57: flow.v1.Tick
-	(*ClockGap)(nil),           // 58: flow.v1.ClockGap
-	(*ConfigureProcessor)(nil), // 59: flow.v1.ConfigureProcessor
-	(*RetainCode)(nil),         // 60: flow.v1.RetainCode
-	(*ConfigureSocket)(nil),    // 61: flow.v1.ConfigureSocket
-	(*Schedule)(nil),           // 62: flow.v1.Schedule
-	(*ScheduleState)(nil),      // 63: flow.v1.ScheduleState
-	(*Leap)(nil),               // 64: flow.v1.Leap
-	(*FireSchedule)(nil),       // 65: flow.v1.FireSchedule
-	(*Retention)(nil),          // 66: flow.v1.Retention
-	(*PlugTo)(nil),             // 67: flow.v1.PlugTo
-	(*PlugFrom)(nil),           // 68: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),       // 69: flow.v1.RemoveSocket
-	(*MoveSink)(nil),           // 70: flow.v1.MoveSink
-	(*SinkMove)(nil),           // 71: flow.v1.SinkMove
-	(*RemoveSink)(nil),         // 72: flow.v1.RemoveSink
-	(*RemoveProcessor)(nil),    // 73: flow.v1.RemoveProcessor
-	(*Deliver)(nil),            // 74: flow.v1.Deliver
-	(*Parcel)(nil),             // 75: flow.v1.Parcel
-	(*Delivered)(nil),          // 76: flow.v1.Delivered
-	(*KeyRules)(nil),           // 77: flow.v1.KeyRules
-	(*ConfigureKey)(nil),       // 78: flow.v1.ConfigureKey
-	(*SetState)(nil),           // 79: flow.v1.SetState
-	(*RemoveClass)(nil),        // 80: flow.v1.RemoveClass
-	(*Changes)(nil),            // 81: flow.v1.Changes
-	(*JournalRef)(nil),         // 82: flow.v1.JournalRef
-	(*Reminder)(nil),           // 83: flow.v1.Reminder
-	(*Request)(nil),            // 84: flow.v1.Request
-	(*SendCall)(nil),           // 85: flow.v1.SendCall
-	(*AppendItems)(nil),        // 86: flow.v1.AppendItems
-	(*TurnInput)(nil),          // 87: flow.v1.TurnInput
-	(*Turn)(nil),               // 88: flow.v1.Turn
-	(*TurnStart)(nil),          // 89: flow.v1.TurnStart
-	(*Orphan)(nil),             // 90: flow.v1.Orphan
-	(*RerunCall)(nil),          // 91: flow.v1.RerunCall
-	(*Found)(nil),              // 92: flow.v1.Found
-	(*NodeInfo)(nil),           // 93: flow.v1.NodeInfo
-	(*NodeUp)(nil),             // 94: flow.v1.NodeUp
-	(*NodeDown)(nil),           // 95: flow.v1.NodeDown
-	(*NodeRemove)(nil),         // 96: flow.v1.NodeRemove
-	(*Rebalance)(nil),          // 97: flow.v1.Rebalance
-	(*Create)(nil),             // 98: flow.v1.Create
-	(*By)(nil),                 // 99: flow.v1.By
-	(*Function)(nil),           // 100: flow.v1.Function
-	(*Parameter)(nil),          // 101: flow.v1.Parameter
-	(*Update)(nil),             // 102: flow.v1.Update
-	(*Delete)(nil),             // 103: flow.v1.Delete
-	(*StoreCommit)(nil),        // 104: flow.v1.StoreCommit
-	(*DropRepository)(nil),     // 105: flow.v1.DropRepository
-	(*RecordLogin)(nil),        // 106: flow.v1.RecordLogin
-	(*RecordEdit)(nil),         // 107: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),     // 108: flow.v1.ReviewManifest
-	(*SetTargets)(nil),         // 109: flow.v1.SetTargets
-	(*SlotTarget)(nil),         // 110: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),       // 111: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),       // 112: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),        // 113: flow.v1.SocketPlace
-	(*Point)(nil),              // 114: flow.v1.Point
-	(*ModelChange)(nil),        // 115: flow.v1.ModelChange
-	(*Report)(nil),             // 116: flow.v1.Report
-	(*DeploymentReport)(nil),   // 117: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),         // 118: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),  // 119: flow.v1.RaiseFeatureLevel
-	(*SetFeatureLevel)(nil),    // 120: flow.v1.SetFeatureLevel
-	(*Replica)(nil),            // 121: flow.v1.Replica
-	(*GroupPlacement)(nil),     // 122: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),          // 123: flow.v1.ErrorInfo
-	(*Location)(nil),           // 124: flow.v1.Location
-	(*Reply)(nil),              // 125: flow.v1.Reply
-	(*Replies)(nil),            // 126: flow.v1.Replies
-	(*ChunkPut)(nil),           // 127: flow.v1.ChunkPut
-	(*Enqueued)(nil),           // 128: flow.v1.Enqueued
-	(*Changed)(nil),            // 129: flow.v1.Changed
-	(*Deliveries)(nil),         // 130: flow.v1.Deliveries
-	(*Completed)(nil),          // 131: flow.v1.Completed
-	(*CallReply)(nil),          // 132: flow.v1.CallReply
-	(*DeadLetter)(nil),         // 133: flow.v1.DeadLetter
-	(*Start)(nil),              // 134: flow.v1.Start
-	(*Abort)(nil),              // 135: flow.v1.Abort
-	(*Scheduled)(nil),          // 136: flow.v1.Scheduled
-	(*Ended)(nil),              // 137: flow.v1.Ended
-	(*Manifest)(nil),           // 138: flow.v1.Manifest
-	(*AppSocket)(nil),          // 139: flow.v1.AppSocket
-	(*Progress)(nil),           // 140: flow.v1.Progress
-	(*BlobPlacement)(nil),      // 141: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),         // 142: flow.v1.BlobRecord
-	(*BlobRecords)(nil),        // 143: flow.v1.BlobRecords
-	(*PutBlobs)(nil),           // 144: flow.v1.PutBlobs
-	(*SealBlobs)(nil),          // 145: flow.v1.SealBlobs
-	(*SetUpload)(nil),          // 146: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),         // 147: flow.v1.LeaseBlobs
-	nil,                        // 148: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),          // 149: flow.v1.FunctionKind
-	(*Code)(nil),               // 150: flow.v1.Code
-	(*Object)(nil),             // 151: flow.v1.Object
-	(*Setting)(nil),            // 152: flow.v1.Setting
-	(*Webhook)(nil),            // 153: flow.v1.Webhook
-	(ArgumentKind)(0),          // 154: flow.v1.ArgumentKind
-	(Kind)(0),                  // 155: flow.v1.Kind
-	(*StoredCommit)(nil),       // 156: flow.v1.StoredCommit
-	(*Socket)(nil),             // 157: flow.v1.Socket
+	(*Closure)(nil),            // 16: flow.v1.Closure
+	(*InheritedCode)(nil),      // 17: flow.v1.InheritedCode
+	(*Loop)(nil),               // 18: flow.v1.Loop
+	(*StepPolicy)(nil),         // 19: flow.v1.StepPolicy
+	(*Awaited)(nil),            // 20: flow.v1.Awaited
+	(*Arrival)(nil),            // 21: flow.v1.Arrival
+	(*Enqueue)(nil),            // 22: flow.v1.Enqueue
+	(*Arrive)(nil),             // 23: flow.v1.Arrive
+	(*ConfigureQueue)(nil),     // 24: flow.v1.ConfigureQueue
+	(*Binding)(nil),            // 25: flow.v1.Binding
+	(*Bind)(nil),               // 26: flow.v1.Bind
+	(*RemoveQueue)(nil),        // 27: flow.v1.RemoveQueue
+	(*Publish)(nil),            // 28: flow.v1.Publish
+	(*FanOut)(nil),             // 29: flow.v1.FanOut
+	(*Copy)(nil),               // 30: flow.v1.Copy
+	(*RedriveDead)(nil),        // 31: flow.v1.RedriveDead
+	(*DropDead)(nil),           // 32: flow.v1.DropDead
+	(*EditDead)(nil),           // 33: flow.v1.EditDead
+	(*Part)(nil),               // 34: flow.v1.Part
+	(*Evaluation)(nil),         // 35: flow.v1.Evaluation
+	(*Variable)(nil),           // 36: flow.v1.Variable
+	(*StartWorkflow)(nil),      // 37: flow.v1.StartWorkflow
+	(*Rerun)(nil),              // 38: flow.v1.Rerun
+	(*Place)(nil),              // 39: flow.v1.Place
+	(*Steer)(nil),              // 40: flow.v1.Steer
+	(*Answer)(nil),             // 41: flow.v1.Answer
+	(*Ask)(nil),                // 42: flow.v1.Ask
+	(*AnswerSocket)(nil),       // 43: flow.v1.AnswerSocket
+	(*Undelivered)(nil),        // 44: flow.v1.Undelivered
+	(*BeginStep)(nil),          // 45: flow.v1.BeginStep
+	(*EndedStep)(nil),          // 46: flow.v1.EndedStep
+	(*Throttle)(nil),           // 47: flow.v1.Throttle
+	(*PutChunk)(nil),           // 48: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),       // 49: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),        // 50: flow.v1.EnqueueLane
+	(*Grant)(nil),              // 51: flow.v1.Grant
+	(*Revoke)(nil),             // 52: flow.v1.Revoke
+	(*EndSession)(nil),         // 53: flow.v1.EndSession
+	(*ExpireSlots)(nil),        // 54: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),        // 55: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),         // 56: flow.v1.ForgetNode
+	(*Complete)(nil),           // 57: flow.v1.Complete
+	(*CompleteBatch)(nil),      // 58: flow.v1.CompleteBatch
+	(*Cancel)(nil),             // 59: flow.v1.Cancel
+	(*BlockParent)(nil),        // 60: flow.v1.BlockParent
+	(*Tick)(nil),               // 61: flow.v1.Tick
+	(*ClockGap)(nil),           // 62: flow.v1.ClockGap
+	(*ConfigureProcessor)(nil), // 63: flow.v1.ConfigureProcessor
+	(*CanaryRoute)(nil),        // 64: flow.v1.CanaryRoute
+	(*RetainCode)(nil),         // 65: flow.v1.RetainCode
+	(*ConfigureSocket)(nil),    // 66: flow.v1.ConfigureSocket
+	(*Schedule)(nil),           // 67: flow.v1.Schedule
+	(*ScheduleState)(nil),      // 68: flow.v1.ScheduleState
+	(*Leap)(nil),               // 69: flow.v1.Leap
+	(*FireSchedule)(nil),       // 70: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),      // 71: flow.v1.NamedSchedule
+	(*TickCall)(nil),           // 72: flow.v1.TickCall
+	(*ChangeSchedule)(nil),     // 73: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),      // 74: flow.v1.FireSchedules
+	(*NamedTick)(nil),          // 75: flow.v1.NamedTick
+	(*Backfill)(nil),           // 76: flow.v1.Backfill
+	(*Ticked)(nil),             // 77: flow.v1.Ticked
+	(*Retention)(nil),          // 78: flow.v1.Retention
+	(*PlugTo)(nil),             // 79: flow.v1.PlugTo
+	(*PlugFrom)(nil),           // 80: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),       // 81: flow.v1.RemoveSocket
+	(*MoveSink)(nil),           // 82: flow.v1.MoveSink
+	(*SinkMove)(nil),           // 83: flow.v1.SinkMove
+	(*RemoveSink)(nil),         // 84: flow.v1.RemoveSink
+	(*Ingest)(nil),             // 85: flow.v1.Ingest
+	(*IngestItem)(nil),         // 86: flow.v1.IngestItem
+	(*ForwardIngested)(nil),    // 87: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),       // 88: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),    // 89: flow.v1.RemoveProcessor
+	(*Deliver)(nil),            // 90: flow.v1.Deliver
+	(*Parcel)(nil),             // 91: flow.v1.Parcel
+	(*Delivered)(nil),          // 92: flow.v1.Delivered
+	(*KeyRules)(nil),           // 93: flow.v1.KeyRules
+	(*ConfigureKey)(nil),       // 94: flow.v1.ConfigureKey
+	(*SetState)(nil),           // 95: flow.v1.SetState
+	(*RemoveClass)(nil),        // 96: flow.v1.RemoveClass
+	(*Changes)(nil),            // 97: flow.v1.Changes
+	(*AskReply)(nil),           // 98: flow.v1.AskReply
+	(*JournalRef)(nil),         // 99: flow.v1.JournalRef
+	(*Reminder)(nil),           // 100: flow.v1.Reminder
+	(*Request)(nil),            // 101: flow.v1.Request
+	(*SendCall)(nil),           // 102: flow.v1.SendCall
+	(*AppendItems)(nil),        // 103: flow.v1.AppendItems
+	(*TurnInput)(nil),          // 104: flow.v1.TurnInput
+	(*Turn)(nil),               // 105: flow.v1.Turn
+	(*TurnStart)(nil),          // 106: flow.v1.TurnStart
+	(*StepStart)(nil),          // 107: flow.v1.StepStart
+	(*Orphan)(nil),             // 108: flow.v1.Orphan
+	(*RerunCall)(nil),          // 109: flow.v1.RerunCall
+	(*Found)(nil),              // 110: flow.v1.Found
+	(*NodeInfo)(nil),           // 111: flow.v1.NodeInfo
+	(*NodeUp)(nil),             // 112: flow.v1.NodeUp
+	(*NodeDown)(nil),           // 113: flow.v1.NodeDown
+	(*NodeRemove)(nil),         // 114: flow.v1.NodeRemove
+	(*Rebalance)(nil),          // 115: flow.v1.Rebalance
+	(*Create)(nil),             // 116: flow.v1.Create
+	(*By)(nil),                 // 117: flow.v1.By
+	(*Function)(nil),           // 118: flow.v1.Function
+	(*Parameter)(nil),          // 119: flow.v1.Parameter
+	(*Update)(nil),             // 120: flow.v1.Update
+	(*Delete)(nil),             // 121: flow.v1.Delete
+	(*StoreCommit)(nil),        // 122: flow.v1.StoreCommit
+	(*DropRepository)(nil),     // 123: flow.v1.DropRepository
+	(*RecordLogin)(nil),        // 124: flow.v1.RecordLogin
+	(*RecordEdit)(nil),         // 125: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),     // 126: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),     // 127: flow.v1.StagedSettings
+	(*Rollback)(nil),           // 128: flow.v1.Rollback
+	(*DecideCanary)(nil),       // 129: flow.v1.DecideCanary
+	(*SetTargets)(nil),         // 130: flow.v1.SetTargets
+	(*SlotTarget)(nil),         // 131: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),       // 132: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),       // 133: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),        // 134: flow.v1.SocketPlace
+	(*Point)(nil),              // 135: flow.v1.Point
+	(*ModelChange)(nil),        // 136: flow.v1.ModelChange
+	(*Report)(nil),             // 137: flow.v1.Report
+	(*DeploymentReport)(nil),   // 138: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),         // 139: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),  // 140: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),       // 141: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),    // 142: flow.v1.SetFeatureLevel
+	(*Replica)(nil),            // 143: flow.v1.Replica
+	(*GroupPlacement)(nil),     // 144: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),          // 145: flow.v1.ErrorInfo
+	(*Location)(nil),           // 146: flow.v1.Location
+	(*Reply)(nil),              // 147: flow.v1.Reply
+	(*Replies)(nil),            // 148: flow.v1.Replies
+	(*ChunkPut)(nil),           // 149: flow.v1.ChunkPut
+	(*Enqueued)(nil),           // 150: flow.v1.Enqueued
+	(*Changed)(nil),            // 151: flow.v1.Changed
+	(*Deliveries)(nil),         // 152: flow.v1.Deliveries
+	(*Completed)(nil),          // 153: flow.v1.Completed
+	(*CallReply)(nil),          // 154: flow.v1.CallReply
+	(*DeadLetter)(nil),         // 155: flow.v1.DeadLetter
+	(*Start)(nil),              // 156: flow.v1.Start
+	(*Abort)(nil),              // 157: flow.v1.Abort
+	(*ItemsAdded)(nil),         // 158: flow.v1.ItemsAdded
+	(*Scheduled)(nil),          // 159: flow.v1.Scheduled
+	(*ScheduleDue)(nil),        // 160: flow.v1.ScheduleDue
+	(*Ended)(nil),              // 161: flow.v1.Ended
+	(*Manifest)(nil),           // 162: flow.v1.Manifest
+	(*AppSocket)(nil),          // 163: flow.v1.AppSocket
+	(*Progress)(nil),           // 164: flow.v1.Progress
+	(*BlobPlacement)(nil),      // 165: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),         // 166: flow.v1.BlobRecord
+	(*BlobRecords)(nil),        // 167: flow.v1.BlobRecords
+	(*PutBlobs)(nil),           // 168: flow.v1.PutBlobs
+	(*SealBlobs)(nil),          // 169: flow.v1.SealBlobs
+	(*SetUpload)(nil),          // 170: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),         // 171: flow.v1.LeaseBlobs
+	nil,                        // 172: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),          // 173: flow.v1.FunctionKind
+	(*Code)(nil),               // 174: flow.v1.Code
+	(*Object)(nil),             // 175: flow.v1.Object
+	(*Setting)(nil),            // 176: flow.v1.Setting
+	(*Webhook)(nil),            // 177: flow.v1.Webhook
+	(ArgumentKind)(0),          // 178: flow.v1.ArgumentKind
+	(Kind)(0),                  // 179: flow.v1.Kind
+	(*StoredCommit)(nil),       // 180: flow.v1.StoredCommit
+	(*Socket)(nil),             // 181: flow.v1.Socket
+	(*BackupStatus)(nil),       // 182: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	11,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -14220,162 +16374,192 @@ var file_messages_commands_proto_depIdxs = []int32{
 	12,  // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
 	10,  // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
 	15,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
-	19,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	37,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	20,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	38,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	149, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	140, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
-	18,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
-	18,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	17,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	16,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
-	2,   // 17: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	10,  // 18: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	10,  // 19: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	18,  // 20: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	66,  // 21: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	24,  // 22: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	10,  // 23: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	27,  // 24: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	29,  // 25: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	10,  // 26: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	3,   // 27: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	10,  // 28: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	18,  // 29: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	34,  // 30: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	35,  // 31: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
-	4,   // 32: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	21,  // 33: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	33,  // 34: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	37,  // 35: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	38,  // 36: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	21,  // 37: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	15,  // 38: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	15,  // 39: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 40: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	12,  // 41: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	36,  // 42: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	10,  // 43: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	18,  // 44: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	75,  // 45: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	51,  // 46: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	5,   // 47: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	12,  // 48: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	11,  // 49: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	81,  // 50: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	140, // 51: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	53,  // 52: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	150, // 53: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	67,  // 54: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	68,  // 55: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	101, // 56: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	66,  // 57: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	62,  // 58: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	149, // 59: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	77,  // 60: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	62,  // 61: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	64,  // 62: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	10,  // 63: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	71,  // 64: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	75,  // 65: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	84,  // 66: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	83,  // 67: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	19,  // 68: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	10,  // 69: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	82,  // 70: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	82,  // 71: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	82,  // 72: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	6,   // 73: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	10,  // 74: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	18,  // 75: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	12,  // 76: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	21,  // 77: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	15,  // 78: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	7,   // 79: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 80: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	12,  // 81: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	87,  // 82: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	84,  // 83: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	88,  // 84: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	88,  // 85: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	21,  // 86: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	93,  // 87: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	148, // 88: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	93,  // 89: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	151, // 90: flow.v1.Create.object:type_name -> flow.v1.Object
-	100, // 91: flow.v1.Create.functions:type_name -> flow.v1.Function
-	139, // 92: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	99,  // 93: flow.v1.Create.by:type_name -> flow.v1.By
-	101, // 94: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	149, // 95: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	152, // 96: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	153, // 97: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	154, // 98: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	155, // 99: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	151, // 100: flow.v1.Update.object:type_name -> flow.v1.Object
-	100, // 101: flow.v1.Update.functions:type_name -> flow.v1.Function
-	139, // 102: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	99,  // 103: flow.v1.Update.by:type_name -> flow.v1.By
-	155, // 104: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	99,  // 105: flow.v1.Delete.by:type_name -> flow.v1.By
-	156, // 106: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	99,  // 107: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	99,  // 108: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	99,  // 109: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	155, // 110: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	99,  // 111: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	123, // 112: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	110, // 113: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	115, // 114: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	99,  // 115: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	113, // 116: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	114, // 117: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	98,  // 118: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	102, // 119: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	103, // 120: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	117, // 121: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	151, // 122: flow.v1.Report.workers:type_name -> flow.v1.Object
-	138, // 123: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	121, // 124: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	121, // 125: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	8,   // 126: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	124, // 127: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	123, // 128: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	128, // 129: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	129, // 130: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	131, // 131: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	132, // 132: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	126, // 133: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	127, // 134: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	143, // 135: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	125, // 136: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 137: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	151, // 138: flow.v1.Changed.object:type_name -> flow.v1.Object
-	130, // 139: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	151, // 140: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 141: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	14,  // 142: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	14,  // 143: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	10,  // 144: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	9,   // 145: flow.v1.Start.again:type_name -> flow.v1.Again
-	150, // 146: flow.v1.Start.code:type_name -> flow.v1.Code
-	149, // 147: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	89,  // 148: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	63,  // 149: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	14,  // 150: flow.v1.Ended.call:type_name -> flow.v1.Call
-	100, // 151: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	139, // 152: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	157, // 153: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	141, // 154: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	141, // 155: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	142, // 156: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	142, // 157: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	142, // 158: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	159, // [159:159] is the sub-list for method output_type
-	159, // [159:159] is the sub-list for method input_type
-	159, // [159:159] is the sub-list for extension type_name
-	159, // [159:159] is the sub-list for extension extendee
-	0,   // [0:159] is the sub-list for field type_name
+	173, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	164, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	19,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
+	19,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	18,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	17,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
+	16,  // 17: flow.v1.Step.closure:type_name -> flow.v1.Closure
+	2,   // 18: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
+	10,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	10,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	19,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
+	78,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	25,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	10,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	28,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	30,  // 26: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	10,  // 27: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	3,   // 28: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	10,  // 29: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	19,  // 30: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	35,  // 31: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	36,  // 32: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	4,   // 33: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
+	22,  // 34: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	34,  // 35: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	38,  // 36: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	39,  // 37: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	41,  // 38: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	22,  // 39: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	15,  // 40: flow.v1.Ask.step:type_name -> flow.v1.Step
+	41,  // 41: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	22,  // 42: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	15,  // 43: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	15,  // 44: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 45: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	12,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	37,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	10,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	19,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	91,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	55,  // 51: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	5,   // 52: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	12,  // 53: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	11,  // 54: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	97,  // 55: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	164, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	57,  // 57: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	174, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	64,  // 59: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	174, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	79,  // 61: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	80,  // 62: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	119, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	78,  // 64: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	67,  // 65: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	173, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	93,  // 67: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	67,  // 68: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	69,  // 69: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	10,  // 70: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	72,  // 71: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	10,  // 72: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	71,  // 73: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	75,  // 74: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	72,  // 75: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	71,  // 76: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	145, // 77: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	83,  // 78: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	86,  // 79: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	22,  // 80: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	49,  // 81: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	28,  // 82: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	86,  // 83: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	91,  // 84: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	101, // 85: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	100, // 86: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	20,  // 87: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	10,  // 88: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	99,  // 89: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	99,  // 90: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	99,  // 91: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	98,  // 92: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	12,  // 93: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	6,   // 94: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	10,  // 95: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	19,  // 96: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	12,  // 97: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	22,  // 98: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	15,  // 99: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	7,   // 100: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 101: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	12,  // 102: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	104, // 103: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	101, // 104: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	105, // 105: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	105, // 106: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	107, // 107: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	173, // 108: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	22,  // 109: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	111, // 110: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	172, // 111: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	111, // 112: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	175, // 113: flow.v1.Create.object:type_name -> flow.v1.Object
+	118, // 114: flow.v1.Create.functions:type_name -> flow.v1.Function
+	163, // 115: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	117, // 116: flow.v1.Create.by:type_name -> flow.v1.By
+	119, // 117: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	173, // 118: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	176, // 119: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	177, // 120: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	178, // 121: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	179, // 122: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	175, // 123: flow.v1.Update.object:type_name -> flow.v1.Object
+	118, // 124: flow.v1.Update.functions:type_name -> flow.v1.Function
+	163, // 125: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	117, // 126: flow.v1.Update.by:type_name -> flow.v1.By
+	127, // 127: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	179, // 128: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	117, // 129: flow.v1.Delete.by:type_name -> flow.v1.By
+	180, // 130: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	117, // 131: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	117, // 132: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	117, // 133: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	179, // 134: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	117, // 135: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	145, // 136: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	181, // 137: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	181, // 138: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	127, // 139: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	117, // 140: flow.v1.Rollback.by:type_name -> flow.v1.By
+	131, // 141: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	136, // 142: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	117, // 143: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	134, // 144: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	135, // 145: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	116, // 146: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	120, // 147: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	121, // 148: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	138, // 149: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	175, // 150: flow.v1.Report.workers:type_name -> flow.v1.Object
+	162, // 151: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	143, // 152: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	182, // 153: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	143, // 154: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	8,   // 155: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	146, // 156: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	145, // 157: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	150, // 158: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	151, // 159: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	153, // 160: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	154, // 161: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	148, // 162: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	149, // 163: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	77,  // 164: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	167, // 165: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	147, // 166: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 167: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	175, // 168: flow.v1.Changed.object:type_name -> flow.v1.Object
+	152, // 169: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	175, // 170: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 171: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	14,  // 172: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	14,  // 173: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	10,  // 174: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	9,   // 175: flow.v1.Start.again:type_name -> flow.v1.Again
+	174, // 176: flow.v1.Start.code:type_name -> flow.v1.Code
+	173, // 177: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	106, // 178: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	68,  // 179: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	14,  // 180: flow.v1.Ended.call:type_name -> flow.v1.Call
+	118, // 181: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	163, // 182: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	181, // 183: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	165, // 184: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	165, // 185: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	166, // 186: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	166, // 187: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	166, // 188: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	189, // [189:189] is the sub-list for method output_type
+	189, // [189:189] is the sub-list for method input_type
+	189, // [189:189] is the sub-list for extension type_name
+	189, // [189:189] is the sub-list for extension extendee
+	0,   // [0:189] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -14385,24 +16569,31 @@ func file_messages_commands_proto_init() {
 	}
 	file_messages_model_proto_init()
 	file_messages_options_proto_init()
-	file_messages_commands_proto_msgTypes[8].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[27].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[51].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[67].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[68].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[69].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[105].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[9].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[28].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[56].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[63].OneofWrappers = []any{
+		(*ChangeSchedule_Set)(nil),
+		(*ChangeSchedule_Paused)(nil),
+		(*ChangeSchedule_Delete)(nil),
+	}
+	file_messages_commands_proto_msgTypes[83].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[84].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[85].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[126].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[115].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[137].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
 		(*Reply_Call)(nil),
 		(*Reply_Replies)(nil),
 		(*Reply_ChunkPut)(nil),
+		(*Reply_Ticked)(nil),
 		(*Reply_Blobs)(nil),
 		(*Reply_State)(nil),
 	}
@@ -14412,7 +16603,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   139,
+			NumMessages:   163,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

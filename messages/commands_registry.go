@@ -51,6 +51,15 @@ const (
 	CommandExpireSlots        CommandType = 57
 	CommandClockGap           CommandType = 58
 	CommandForgetNode         CommandType = 60
+	CommandIngest             CommandType = 61
+	CommandForwardIngested    CommandType = 62
+	CommandRemoveSource       CommandType = 63
+	CommandAsk                CommandType = 67
+	CommandAnswerSocket       CommandType = 68
+	CommandUndelivered        CommandType = 69
+	CommandChangeSchedule     CommandType = 74
+	CommandFireSchedules      CommandType = 75
+	CommandBackfill           CommandType = 76
 	CommandRetainCode         CommandType = 77
 	CommandPutBlobs           CommandType = 90
 	CommandSealBlobs          CommandType = 91
@@ -74,7 +83,10 @@ const (
 	CommandStoreCommit        CommandType = 160
 	CommandDropRepository     CommandType = 161
 	CommandRecordLogin        CommandType = 162
+	CommandRollback           CommandType = 170
+	CommandDecideCanary       CommandType = 171
 	CommandReviewManifest     CommandType = 173
+	CommandRecordBackup       CommandType = 180
 	CommandDeliver            CommandType = 200
 	CommandDelivered          CommandType = 201
 )
@@ -125,6 +137,15 @@ var commands = [...]description{
 	CommandExpireSlots:        {make: func() proto.Message { return new(ExpireSlots) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandClockGap:           {make: func() proto.Message { return new(ClockGap) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandForgetNode:         {make: func() proto.Message { return new(ForgetNode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandIngest:             {make: func() proto.Message { return new(Ingest) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
+	CommandForwardIngested:    {make: func() proto.Message { return new(ForwardIngested) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandRemoveSource:       {make: func() proto.Message { return new(RemoveSource) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandAsk:                {make: func() proto.Message { return new(Ask) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
+	CommandAnswerSocket:       {make: func() proto.Message { return new(AnswerSocket) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
+	CommandUndelivered:        {make: func() proto.Message { return new(Undelivered) }, group: CommandGroup_PARTITION, brings: false, repeatable: false},
+	CommandChangeSchedule:     {make: func() proto.Message { return new(ChangeSchedule) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandFireSchedules:      {make: func() proto.Message { return new(FireSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandBackfill:           {make: func() proto.Message { return new(Backfill) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandRetainCode:         {make: func() proto.Message { return new(RetainCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPutBlobs:           {make: func() proto.Message { return new(PutBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSealBlobs:          {make: func() proto.Message { return new(SealBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -148,7 +169,10 @@ var commands = [...]description{
 	CommandStoreCommit:        {make: func() proto.Message { return new(StoreCommit) }, group: CommandGroup_META, brings: true, repeatable: false},
 	CommandDropRepository:     {make: func() proto.Message { return new(DropRepository) }, group: CommandGroup_META, brings: false, repeatable: false},
 	CommandRecordLogin:        {make: func() proto.Message { return new(RecordLogin) }, group: CommandGroup_META, brings: false, repeatable: false},
+	CommandRollback:           {make: func() proto.Message { return new(Rollback) }, group: CommandGroup_META, brings: false, repeatable: false},
+	CommandDecideCanary:       {make: func() proto.Message { return new(DecideCanary) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandReviewManifest:     {make: func() proto.Message { return new(ReviewManifest) }, group: CommandGroup_META, brings: false, repeatable: true},
+	CommandRecordBackup:       {make: func() proto.Message { return new(RecordBackup) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandDeliver:            {make: func() proto.Message { return new(Deliver) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 	CommandDelivered:          {make: func() proto.Message { return new(Delivered) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 }
@@ -246,6 +270,24 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandClockGap, true
 	case *ForgetNode:
 		return CommandForgetNode, true
+	case *Ingest:
+		return CommandIngest, true
+	case *ForwardIngested:
+		return CommandForwardIngested, true
+	case *RemoveSource:
+		return CommandRemoveSource, true
+	case *Ask:
+		return CommandAsk, true
+	case *AnswerSocket:
+		return CommandAnswerSocket, true
+	case *Undelivered:
+		return CommandUndelivered, true
+	case *ChangeSchedule:
+		return CommandChangeSchedule, true
+	case *FireSchedules:
+		return CommandFireSchedules, true
+	case *Backfill:
+		return CommandBackfill, true
 	case *RetainCode:
 		return CommandRetainCode, true
 	case *PutBlobs:
@@ -292,8 +334,14 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandDropRepository, true
 	case *RecordLogin:
 		return CommandRecordLogin, true
+	case *Rollback:
+		return CommandRollback, true
+	case *DecideCanary:
+		return CommandDecideCanary, true
 	case *ReviewManifest:
 		return CommandReviewManifest, true
+	case *RecordBackup:
+		return CommandRecordBackup, true
 	case *Deliver:
 		return CommandDeliver, true
 	case *Delivered:

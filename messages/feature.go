@@ -316,6 +316,10 @@ const LevelStateBlobs = 10
 // removes functions is reviewed, and a single module can have a manifest.
 const LevelManifests = 10
 
+// LevelRecordings is the first level at which a failed method retains the state that it saw, and
+// partitions return recordings.
+const LevelRecordings = 10
+
 // LevelLanes is the first level at which one command stores an ordered list of separate calls.
 const LevelLanes = 10
 
@@ -342,3 +346,32 @@ const LevelWorkflowBytes = 10
 // LevelProjects is the first level at which a project can have a [tool.elasticcode] table, tasks have an
 // edition, and apps have code overrides.
 const LevelProjects = 10
+
+// LevelLeasedReads is the first level at which a worker node must name a call that it is running to
+// read or refer to a blob or a large value.
+const LevelLeasedReads = 10
+
+// LevelRestrictedPools is the first level with restricted schedulers, and with limits on the nodes and
+// uploads of a join token.
+const LevelRestrictedPools = 10
+
+// LevelTunnels is the first level at which worker nodes can join by URL.
+const LevelTunnels = 10
+
+// LevelSteps is the first level at which durable functions have steps and items, and a turn records
+// the attempt that committed it.
+const LevelSteps = 10
+
+// LevelContinuousBackup is the first level at which a network backs itself up to S3.
+const LevelContinuousBackup = 10
+
+// LevelRollouts is the first level with rollbacks, locks and canaries.
+const LevelRollouts = 10
+
+// LevelDrafts is the first level at which calls inherit DraftTag, and those that have it are not
+// reported as failures.
+const LevelDrafts = 10
+
+// LevelConnectionChecks is the first level at which connections have the function check, and the
+// arguments for pagination, body formats and attachments.
+const LevelConnectionChecks = 10

@@ -47,6 +47,7 @@ const (
 	Kind_KIND_TOKEN       Kind = 16
 	Kind_KIND_SECRET      Kind = 17
 	Kind_KIND_SINK        Kind = 18
+	Kind_KIND_SOURCE      Kind = 19
 	Kind_KIND_JOIN_TOKEN  Kind = 25
 	Kind_KIND_QUOTA       Kind = 80
 )
@@ -73,6 +74,7 @@ var (
 		16: "KIND_TOKEN",
 		17: "KIND_SECRET",
 		18: "KIND_SINK",
+		19: "KIND_SOURCE",
 		25: "KIND_JOIN_TOKEN",
 		80: "KIND_QUOTA",
 	}
@@ -96,6 +98,7 @@ var (
 		"KIND_TOKEN":       16,
 		"KIND_SECRET":      17,
 		"KIND_SINK":        18,
+		"KIND_SOURCE":      19,
 		"KIND_JOIN_TOKEN":  25,
 		"KIND_QUOTA":       80,
 	}
@@ -139,6 +142,8 @@ const (
 	FunctionKind_FUNCTION_METHOD          FunctionKind = 3
 	FunctionKind_FUNCTION_READONLY_METHOD FunctionKind = 4
 	FunctionKind_FUNCTION_DURABLE_METHOD  FunctionKind = 5
+	// A closure that a durable function runs with `step`. Only calls have this kind.
+	FunctionKind_FUNCTION_STEP FunctionKind = 6
 )
 
 // Enum value maps for FunctionKind.
@@ -150,6 +155,7 @@ var (
 		3: "FUNCTION_METHOD",
 		4: "FUNCTION_READONLY_METHOD",
 		5: "FUNCTION_DURABLE_METHOD",
+		6: "FUNCTION_STEP",
 	}
 	FunctionKind_value = map[string]int32{
 		"FUNCTION_PLAIN":           0,
@@ -158,6 +164,7 @@ var (
 		"FUNCTION_METHOD":          3,
 		"FUNCTION_READONLY_METHOD": 4,
 		"FUNCTION_DURABLE_METHOD":  5,
+		"FUNCTION_STEP":            6,
 	}
 )
 
@@ -296,6 +303,7 @@ type Object struct {
 	//	*Object_Token
 	//	*Object_Secret
 	//	*Object_Sink
+	//	*Object_Source
 	//	*Object_JoinToken
 	//	*Object_Quota
 	Spec          isObject_Spec `protobuf_oneof:"spec"`
@@ -593,6 +601,15 @@ func (x *Object) GetSink() *Sink {
 	return nil
 }
 
+func (x *Object) GetSource() *Source {
+	if x != nil {
+		if x, ok := x.Spec.(*Object_Source); ok {
+			return x.Source
+		}
+	}
+	return nil
+}
+
 func (x *Object) GetJoinToken() *JoinToken {
 	if x != nil {
 		if x, ok := x.Spec.(*Object_JoinToken); ok {
@@ -687,6 +704,10 @@ type Object_Sink struct {
 	Sink *Sink `protobuf:"bytes,37,opt,name=sink,proto3,oneof"`
 }
 
+type Object_Source struct {
+	Source *Source `protobuf:"bytes,38,opt,name=source,proto3,oneof"`
+}
+
 type Object_JoinToken struct {
 	JoinToken *JoinToken `protobuf:"bytes,45,opt,name=join_token,json=joinToken,proto3,oneof"`
 }
@@ -730,6 +751,8 @@ func (*Object_Token) isObject_Spec() {}
 func (*Object_Secret) isObject_Spec() {}
 
 func (*Object_Sink) isObject_Spec() {}
+
+func (*Object_Source) isObject_Spec() {}
 
 func (*Object_JoinToken) isObject_Spec() {}
 
@@ -1091,6 +1114,21 @@ type Processor struct {
 	// If true, Flow creates and updates a socket for each public function of a single module, as it
 	// does for an app. `appPrefix`, `appQueue` and `prune` then apply. It cannot be turned off again.
 	ManageSockets bool `protobuf:"varint,183,opt,name=manage_sockets,json=manageSockets,proto3" json:"manage_sockets,omitempty"`
+	// The canary setting, as `SHARE%` or `SHARE%,TIME`. A new commit first gets this share of the
+	// runs, and is then promoted or rejected. If empty, a new commit gets all calls once it has started.
+	Canary string `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`
+	// The canary of the pending update. Unset if there is no update, or if it needs no canary.
+	CanaryRun *CanaryRun `protobuf:"bytes,211,opt,name=canary_run,json=canaryRun,proto3" json:"canary_run,omitempty"`
+	// Why the processor is locked. A locked processor cannot be deleted, and its code, settings and
+	// sockets cannot be changed. If empty, it is not locked.
+	Lock string `protobuf:"bytes,212,opt,name=lock,proto3" json:"lock,omitempty"`
+	// The user who locked the processor.
+	LockedBy string `protobuf:"bytes,213,opt,name=locked_by,json=lockedBy,proto3" json:"locked_by,omitempty"`
+	// The commit that served before the current one, which a rollback returns to. Empty if there is
+	// none.
+	PreviousCommit string `protobuf:"bytes,214,opt,name=previous_commit,json=previousCommit,proto3" json:"previous_commit,omitempty"`
+	// Whether the latest change of the code was a rollback. Another rollback then has no effect.
+	RolledBack    bool `protobuf:"varint,215,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1650,6 +1688,275 @@ func (x *Processor) GetManageSockets() bool {
 	return false
 }
 
+func (x *Processor) GetCanary() string {
+	if x != nil {
+		return x.Canary
+	}
+	return ""
+}
+
+func (x *Processor) GetCanaryRun() *CanaryRun {
+	if x != nil {
+		return x.CanaryRun
+	}
+	return nil
+}
+
+func (x *Processor) GetLock() string {
+	if x != nil {
+		return x.Lock
+	}
+	return ""
+}
+
+func (x *Processor) GetLockedBy() string {
+	if x != nil {
+		return x.LockedBy
+	}
+	return ""
+}
+
+func (x *Processor) GetPreviousCommit() string {
+	if x != nil {
+		return x.PreviousCommit
+	}
+	return ""
+}
+
+func (x *Processor) GetRolledBack() bool {
+	if x != nil {
+		return x.RolledBack
+	}
+	return false
+}
+
+// The trial of a new commit on a share of a processor's runs.
+type CanaryRun struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// `waiting` until the commit has started, then `running`, and finally `passed` or `rejected`.
+	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
+	// The index of the meta log entry that started the canary, or 0 while it is waiting.
+	Id uint64 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
+	// When the canary started, in Unix microseconds (log time).
+	Started int64 `protobuf:"varint,3,opt,name=started,proto3" json:"started,omitempty"`
+	// Why the canary was rejected.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The functions that only the new commit has, sorted. All of their calls run that commit.
+	Added         []string `protobuf:"bytes,5,rep,name=added,proto3" json:"added,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CanaryRun) Reset() {
+	*x = CanaryRun{}
+	mi := &file_messages_model_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CanaryRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CanaryRun) ProtoMessage() {}
+
+func (x *CanaryRun) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CanaryRun.ProtoReflect.Descriptor instead.
+func (*CanaryRun) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CanaryRun) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *CanaryRun) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *CanaryRun) GetStarted() int64 {
+	if x != nil {
+		return x.Started
+	}
+	return 0
+}
+
+func (x *CanaryRun) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *CanaryRun) GetAdded() []string {
+	if x != nil {
+		return x.Added
+	}
+	return nil
+}
+
+// The outcomes of a processor's calls since its canary started.
+type CanaryCounts struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The canary's ID, as in CanaryRun.id.
+	Id uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The functions that both commits have and that were called, sorted by name.
+	Functions []*CanaryFunction `protobuf:"bytes,2,rep,name=functions,proto3" json:"functions,omitempty"`
+	// The number of unfinished durable calls and their children that are pinned to the new commit.
+	Pinned        uint64 `protobuf:"varint,3,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CanaryCounts) Reset() {
+	*x = CanaryCounts{}
+	mi := &file_messages_model_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CanaryCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CanaryCounts) ProtoMessage() {}
+
+func (x *CanaryCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CanaryCounts.ProtoReflect.Descriptor instead.
+func (*CanaryCounts) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CanaryCounts) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *CanaryCounts) GetFunctions() []*CanaryFunction {
+	if x != nil {
+		return x.Functions
+	}
+	return nil
+}
+
+func (x *CanaryCounts) GetPinned() uint64 {
+	if x != nil {
+		return x.Pinned
+	}
+	return 0
+}
+
+// The outcomes of one function's calls on both commits.
+type CanaryFunction struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Function string                 `protobuf:"bytes,1,opt,name=function,proto3" json:"function,omitempty"`
+	// The number of counted calls on the old commit.
+	OldCalls uint64 `protobuf:"varint,2,opt,name=old_calls,json=oldCalls,proto3" json:"old_calls,omitempty"`
+	// How many of those failed.
+	OldFailures uint64 `protobuf:"varint,3,opt,name=old_failures,json=oldFailures,proto3" json:"old_failures,omitempty"`
+	// The number of counted calls on the new commit.
+	NewCalls uint64 `protobuf:"varint,4,opt,name=new_calls,json=newCalls,proto3" json:"new_calls,omitempty"`
+	// How many of those failed.
+	NewFailures   uint64 `protobuf:"varint,5,opt,name=new_failures,json=newFailures,proto3" json:"new_failures,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CanaryFunction) Reset() {
+	*x = CanaryFunction{}
+	mi := &file_messages_model_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CanaryFunction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CanaryFunction) ProtoMessage() {}
+
+func (x *CanaryFunction) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CanaryFunction.ProtoReflect.Descriptor instead.
+func (*CanaryFunction) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *CanaryFunction) GetFunction() string {
+	if x != nil {
+		return x.Function
+	}
+	return ""
+}
+
+func (x *CanaryFunction) GetOldCalls() uint64 {
+	if x != nil {
+		return x.OldCalls
+	}
+	return 0
+}
+
+func (x *CanaryFunction) GetOldFailures() uint64 {
+	if x != nil {
+		return x.OldFailures
+	}
+	return 0
+}
+
+func (x *CanaryFunction) GetNewCalls() uint64 {
+	if x != nil {
+		return x.NewCalls
+	}
+	return 0
+}
+
+func (x *CanaryFunction) GetNewFailures() uint64 {
+	if x != nil {
+		return x.NewFailures
+	}
+	return 0
+}
+
 // The code that a processor runs, and the settings used to build its environment.
 type Code struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1672,7 +1979,7 @@ type Code struct {
 
 func (x *Code) Reset() {
 	*x = Code{}
-	mi := &file_messages_model_proto_msgTypes[3]
+	mi := &file_messages_model_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1684,7 +1991,7 @@ func (x *Code) String() string {
 func (*Code) ProtoMessage() {}
 
 func (x *Code) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[3]
+	mi := &file_messages_model_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1697,7 +2004,7 @@ func (x *Code) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Code.ProtoReflect.Descriptor instead.
 func (*Code) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{3}
+	return file_messages_model_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Code) GetGitrepo() string {
@@ -1793,7 +2100,7 @@ type Override struct {
 
 func (x *Override) Reset() {
 	*x = Override{}
-	mi := &file_messages_model_proto_msgTypes[4]
+	mi := &file_messages_model_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +2112,7 @@ func (x *Override) String() string {
 func (*Override) ProtoMessage() {}
 
 func (x *Override) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[4]
+	mi := &file_messages_model_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +2125,7 @@ func (x *Override) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Override.ProtoReflect.Descriptor instead.
 func (*Override) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{4}
+	return file_messages_model_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Override) GetFunction() string {
@@ -1962,7 +2269,7 @@ type Socket struct {
 
 func (x *Socket) Reset() {
 	*x = Socket{}
-	mi := &file_messages_model_proto_msgTypes[5]
+	mi := &file_messages_model_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1974,7 +2281,7 @@ func (x *Socket) String() string {
 func (*Socket) ProtoMessage() {}
 
 func (x *Socket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[5]
+	mi := &file_messages_model_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1987,7 +2294,7 @@ func (x *Socket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Socket.ProtoReflect.Descriptor instead.
 func (*Socket) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{5}
+	return file_messages_model_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Socket) GetProcessor() string {
@@ -2309,7 +2616,7 @@ type Plug struct {
 
 func (x *Plug) Reset() {
 	*x = Plug{}
-	mi := &file_messages_model_proto_msgTypes[6]
+	mi := &file_messages_model_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2321,7 +2628,7 @@ func (x *Plug) String() string {
 func (*Plug) ProtoMessage() {}
 
 func (x *Plug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[6]
+	mi := &file_messages_model_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2334,7 +2641,7 @@ func (x *Plug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plug.ProtoReflect.Descriptor instead.
 func (*Plug) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{6}
+	return file_messages_model_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Plug) GetType() string {
@@ -2436,7 +2743,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_messages_model_proto_msgTypes[7]
+	mi := &file_messages_model_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2448,7 +2755,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[7]
+	mi := &file_messages_model_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2461,7 +2768,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{7}
+	return file_messages_model_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Task) GetProcessor() string {
@@ -2580,7 +2887,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_messages_model_proto_msgTypes[8]
+	mi := &file_messages_model_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2592,7 +2899,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[8]
+	mi := &file_messages_model_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2605,7 +2912,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{8}
+	return file_messages_model_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Webhook) GetVerify() string {
@@ -2651,7 +2958,7 @@ type Setting struct {
 
 func (x *Setting) Reset() {
 	*x = Setting{}
-	mi := &file_messages_model_proto_msgTypes[9]
+	mi := &file_messages_model_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2663,7 +2970,7 @@ func (x *Setting) String() string {
 func (*Setting) ProtoMessage() {}
 
 func (x *Setting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[9]
+	mi := &file_messages_model_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2676,7 +2983,7 @@ func (x *Setting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setting.ProtoReflect.Descriptor instead.
 func (*Setting) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{9}
+	return file_messages_model_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Setting) GetName() string {
@@ -2719,7 +3026,7 @@ type Argument struct {
 
 func (x *Argument) Reset() {
 	*x = Argument{}
-	mi := &file_messages_model_proto_msgTypes[10]
+	mi := &file_messages_model_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2731,7 +3038,7 @@ func (x *Argument) String() string {
 func (*Argument) ProtoMessage() {}
 
 func (x *Argument) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[10]
+	mi := &file_messages_model_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2744,7 +3051,7 @@ func (x *Argument) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Argument.ProtoReflect.Descriptor instead.
 func (*Argument) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{10}
+	return file_messages_model_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Argument) GetTask() string {
@@ -2842,7 +3149,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_messages_model_proto_msgTypes[11]
+	mi := &file_messages_model_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2854,7 +3161,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[11]
+	mi := &file_messages_model_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2867,7 +3174,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{11}
+	return file_messages_model_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Node) GetHostname() string {
@@ -3046,7 +3353,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_messages_model_proto_msgTypes[12]
+	mi := &file_messages_model_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3058,7 +3365,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[12]
+	mi := &file_messages_model_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3071,7 +3378,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{12}
+	return file_messages_model_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Agent) GetNode() string {
@@ -3140,7 +3447,7 @@ type Worker struct {
 
 func (x *Worker) Reset() {
 	*x = Worker{}
-	mi := &file_messages_model_proto_msgTypes[13]
+	mi := &file_messages_model_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3152,7 +3459,7 @@ func (x *Worker) String() string {
 func (*Worker) ProtoMessage() {}
 
 func (x *Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[13]
+	mi := &file_messages_model_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3165,7 +3472,7 @@ func (x *Worker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Worker.ProtoReflect.Descriptor instead.
 func (*Worker) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{13}
+	return file_messages_model_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Worker) GetAgent() string {
@@ -3288,7 +3595,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_messages_model_proto_msgTypes[14]
+	mi := &file_messages_model_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3300,7 +3607,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[14]
+	mi := &file_messages_model_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3313,7 +3620,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{14}
+	return file_messages_model_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Deployment) GetProcessor() string {
@@ -3416,7 +3723,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_messages_model_proto_msgTypes[15]
+	mi := &file_messages_model_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3428,7 +3735,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[15]
+	mi := &file_messages_model_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3441,7 +3748,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{15}
+	return file_messages_model_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *User) GetEmail() string {
@@ -3528,7 +3835,7 @@ type OIDCAccount struct {
 
 func (x *OIDCAccount) Reset() {
 	*x = OIDCAccount{}
-	mi := &file_messages_model_proto_msgTypes[16]
+	mi := &file_messages_model_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3847,7 @@ func (x *OIDCAccount) String() string {
 func (*OIDCAccount) ProtoMessage() {}
 
 func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[16]
+	mi := &file_messages_model_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3860,7 @@ func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCAccount.ProtoReflect.Descriptor instead.
 func (*OIDCAccount) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{16}
+	return file_messages_model_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OIDCAccount) GetIssuer() string {
@@ -3587,7 +3894,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_messages_model_proto_msgTypes[17]
+	mi := &file_messages_model_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3599,7 +3906,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[17]
+	mi := &file_messages_model_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3612,7 +3919,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{17}
+	return file_messages_model_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Role) GetPrivileges() []string {
@@ -3648,7 +3955,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3660,7 +3967,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +3980,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{18}
+	return file_messages_model_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Token) GetUser() string {
@@ -3748,7 +4055,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3760,7 +4067,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3773,7 +4080,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{19}
+	return file_messages_model_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -3818,14 +4125,17 @@ type JoinToken struct {
 	// The encrypted token. Never returned.
 	Sealed []byte `protobuf:"bytes,4,opt,name=sealed,proto3" json:"sealed,omitempty"`
 	// A hash by which servers find the token. Never returned.
-	Fingerprint   []byte `protobuf:"bytes,5,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	Fingerprint []byte `protobuf:"bytes,5,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	// The maximum number of nodes that can use the token at the same time. If 0, only the network's
+	// limit of 1,000 worker nodes applies.
+	MaxNodes      uint32 `protobuf:"varint,6,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JoinToken) Reset() {
 	*x = JoinToken{}
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3837,7 +4147,7 @@ func (x *JoinToken) String() string {
 func (*JoinToken) ProtoMessage() {}
 
 func (x *JoinToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3850,7 +4160,7 @@ func (x *JoinToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinToken.ProtoReflect.Descriptor instead.
 func (*JoinToken) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{20}
+	return file_messages_model_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JoinToken) GetScheduler() string {
@@ -3888,6 +4198,13 @@ func (x *JoinToken) GetFingerprint() []byte {
 	return nil
 }
 
+func (x *JoinToken) GetMaxNodes() uint32 {
+	if x != nil {
+		return x.MaxNodes
+	}
+	return 0
+}
+
 // A limit on the CPUs and named resources that a group of processors can request together.
 type Quota struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3904,7 +4221,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3916,7 +4233,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3929,7 +4246,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{21}
+	return file_messages_model_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Quota) GetProcessors() []string {
@@ -3985,7 +4302,7 @@ type Audited struct {
 
 func (x *Audited) Reset() {
 	*x = Audited{}
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3997,7 +4314,7 @@ func (x *Audited) String() string {
 func (*Audited) ProtoMessage() {}
 
 func (x *Audited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4010,7 +4327,7 @@ func (x *Audited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Audited.ProtoReflect.Descriptor instead.
 func (*Audited) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{22}
+	return file_messages_model_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Audited) GetIndex() uint64 {
@@ -4114,7 +4431,7 @@ type Privilege struct {
 
 func (x *Privilege) Reset() {
 	*x = Privilege{}
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4126,7 +4443,7 @@ func (x *Privilege) String() string {
 func (*Privilege) ProtoMessage() {}
 
 func (x *Privilege) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4139,7 +4456,7 @@ func (x *Privilege) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Privilege.ProtoReflect.Descriptor instead.
 func (*Privilege) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{23}
+	return file_messages_model_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Privilege) GetRight() string {
@@ -4192,7 +4509,7 @@ type Sink struct {
 
 func (x *Sink) Reset() {
 	*x = Sink{}
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4204,7 +4521,7 @@ func (x *Sink) String() string {
 func (*Sink) ProtoMessage() {}
 
 func (x *Sink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4217,7 +4534,7 @@ func (x *Sink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sink.ProtoReflect.Descriptor instead.
 func (*Sink) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{24}
+	return file_messages_model_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Sink) GetTo() string {
@@ -4359,7 +4676,7 @@ type SinkProgress struct {
 
 func (x *SinkProgress) Reset() {
 	*x = SinkProgress{}
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4371,7 +4688,7 @@ func (x *SinkProgress) String() string {
 func (*SinkProgress) ProtoMessage() {}
 
 func (x *SinkProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4384,7 +4701,7 @@ func (x *SinkProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkProgress.ProtoReflect.Descriptor instead.
 func (*SinkProgress) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{25}
+	return file_messages_model_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SinkProgress) GetSink() string {
@@ -4512,14 +4829,22 @@ type Network struct {
 	BlobSecret string `protobuf:"bytes,221,opt,name=blob_secret,json=blobSecret,proto3" json:"blob_secret,omitempty"`
 	// A limit on the total size of the values and blobs in each socket's finished calls, and in each
 	// partition's finished workflows, in bytes. If 0, there is no limit.
-	KeepBytes     int64 `protobuf:"varint,222,opt,name=keep_bytes,json=keepBytes,proto3" json:"keep_bytes,omitempty"`
+	KeepBytes int64 `protobuf:"varint,222,opt,name=keep_bytes,json=keepBytes,proto3" json:"keep_bytes,omitempty"`
+	// The S3 URL to which the network backs itself up continuously. If empty, it does not.
+	BackupTo string `protobuf:"bytes,240,opt,name=backup_to,json=backupTo,proto3" json:"backup_to,omitempty"`
+	// The name of the secret with the credentials for `backup_to`.
+	BackupSecret string `protobuf:"bytes,241,opt,name=backup_secret,json=backupSecret,proto3" json:"backup_secret,omitempty"`
+	// The age public keys for which the backup is encrypted. Any one of the private keys decrypts it.
+	BackupRecipients []string `protobuf:"bytes,242,rep,name=backup_recipients,json=backupRecipients,proto3" json:"backup_recipients,omitempty"`
+	// How far back the backup can be restored, in milliseconds. If 0, the default is 7 days.
+	BackupKeep    int64 `protobuf:"varint,243,opt,name=backup_keep,json=backupKeep,proto3" json:"backup_keep,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4531,7 +4856,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4544,7 +4869,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{26}
+	return file_messages_model_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Network) GetNetworkId() string {
@@ -4673,6 +4998,163 @@ func (x *Network) GetKeepBytes() int64 {
 	return 0
 }
 
+func (x *Network) GetBackupTo() string {
+	if x != nil {
+		return x.BackupTo
+	}
+	return ""
+}
+
+func (x *Network) GetBackupSecret() string {
+	if x != nil {
+		return x.BackupSecret
+	}
+	return ""
+}
+
+func (x *Network) GetBackupRecipients() []string {
+	if x != nil {
+		return x.BackupRecipients
+	}
+	return nil
+}
+
+func (x *Network) GetBackupKeep() int64 {
+	if x != nil {
+		return x.BackupKeep
+	}
+	return 0
+}
+
+// The progress of a network's continuous backup. Times are in Unix microseconds.
+type BackupStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The S3 URL of the backup.
+	To string `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"`
+	// `starting` until the first base backup is stored, then `current` or `failing`. It is `held` in
+	// a restored network that has not been resumed, and `superseded` after a standby was promoted.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// The backup contains everything that was acknowledged before this time. It is 0 until the first
+	// base backup is stored.
+	Position int64 `protobuf:"varint,3,opt,name=position,proto3" json:"position,omitempty"`
+	// The time since `position`, or since `since` if there is no position, in milliseconds.
+	Lag int64 `protobuf:"varint,4,opt,name=lag,proto3" json:"lag,omitempty"`
+	// Why the last attempt to write or prune the backup failed. Empty if it succeeded.
+	Problem string `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`
+	// When the latest base backup started.
+	BaseAt int64 `protobuf:"varint,6,opt,name=base_at,json=baseAt,proto3" json:"base_at,omitempty"`
+	// The start of the latest period to which the network cannot be restored, or 0 if there is none.
+	GapFrom int64 `protobuf:"varint,7,opt,name=gap_from,json=gapFrom,proto3" json:"gap_from,omitempty"`
+	// The end of that period. It is 0 until a new base backup is stored.
+	GapUntil int64 `protobuf:"varint,8,opt,name=gap_until,json=gapUntil,proto3" json:"gap_until,omitempty"`
+	// The ID of the network that was promoted to replace this one.
+	SupersededBy string `protobuf:"bytes,9,opt,name=superseded_by,json=supersededBy,proto3" json:"superseded_by,omitempty"`
+	// When the destination or the recipients were last changed.
+	Since         int64 `protobuf:"varint,10,opt,name=since,proto3" json:"since,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupStatus) Reset() {
+	*x = BackupStatus{}
+	mi := &file_messages_model_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupStatus) ProtoMessage() {}
+
+func (x *BackupStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
+func (*BackupStatus) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *BackupStatus) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *BackupStatus) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *BackupStatus) GetPosition() int64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetLag() int64 {
+	if x != nil {
+		return x.Lag
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *BackupStatus) GetBaseAt() int64 {
+	if x != nil {
+		return x.BaseAt
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetGapFrom() int64 {
+	if x != nil {
+		return x.GapFrom
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetGapUntil() int64 {
+	if x != nil {
+		return x.GapUntil
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetSupersededBy() string {
+	if x != nil {
+		return x.SupersededBy
+	}
+	return ""
+}
+
+func (x *BackupStatus) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
 // The settings for logins with OpenID Connect.
 type OIDCSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4695,7 +5177,7 @@ type OIDCSettings struct {
 
 func (x *OIDCSettings) Reset() {
 	*x = OIDCSettings{}
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4707,7 +5189,7 @@ func (x *OIDCSettings) String() string {
 func (*OIDCSettings) ProtoMessage() {}
 
 func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4720,7 +5202,7 @@ func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCSettings.ProtoReflect.Descriptor instead.
 func (*OIDCSettings) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{27}
+	return file_messages_model_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *OIDCSettings) GetIssuer() string {
@@ -4794,7 +5276,7 @@ type StoredRepository struct {
 
 func (x *StoredRepository) Reset() {
 	*x = StoredRepository{}
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4806,7 +5288,7 @@ func (x *StoredRepository) String() string {
 func (*StoredRepository) ProtoMessage() {}
 
 func (x *StoredRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +5301,7 @@ func (x *StoredRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRepository.ProtoReflect.Descriptor instead.
 func (*StoredRepository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{28}
+	return file_messages_model_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StoredRepository) GetName() string {
@@ -4892,7 +5374,7 @@ type StoredCommit struct {
 
 func (x *StoredCommit) Reset() {
 	*x = StoredCommit{}
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4904,7 +5386,7 @@ func (x *StoredCommit) String() string {
 func (*StoredCommit) ProtoMessage() {}
 
 func (x *StoredCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4917,7 +5399,7 @@ func (x *StoredCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCommit.ProtoReflect.Descriptor instead.
 func (*StoredCommit) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{29}
+	return file_messages_model_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StoredCommit) GetHash() string {
@@ -4981,7 +5463,7 @@ type SourceFile struct {
 
 func (x *SourceFile) Reset() {
 	*x = SourceFile{}
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4993,7 +5475,7 @@ func (x *SourceFile) String() string {
 func (*SourceFile) ProtoMessage() {}
 
 func (x *SourceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5006,7 +5488,7 @@ func (x *SourceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceFile.ProtoReflect.Descriptor instead.
 func (*SourceFile) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{30}
+	return file_messages_model_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SourceFile) GetName() string {
@@ -5040,7 +5522,7 @@ type Repository struct {
 
 func (x *Repository) Reset() {
 	*x = Repository{}
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5052,7 +5534,7 @@ func (x *Repository) String() string {
 func (*Repository) ProtoMessage() {}
 
 func (x *Repository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5065,7 +5547,7 @@ func (x *Repository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repository.ProtoReflect.Descriptor instead.
 func (*Repository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{31}
+	return file_messages_model_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Repository) GetPattern() string {
@@ -5101,14 +5583,18 @@ type Scheduler struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// How slots are placed. `BALANCED` spreads them across the nodes, and `EFFICIENT` fills one node
 	// at a time.
-	Strategy      string `protobuf:"bytes,1,opt,name=strategy,proto3" json:"strategy,omitempty"`
+	Strategy string `protobuf:"bytes,1,opt,name=strategy,proto3" json:"strategy,omitempty"`
+	// Whether the scheduler's machines are untrusted. Its processors can then call only their own
+	// sockets and those that they were granted. Their code cannot declare schedules, endpoints or
+	// sockets outside the processor's prefix.
+	Restricted    bool `protobuf:"varint,2,opt,name=restricted,proto3" json:"restricted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Scheduler) Reset() {
 	*x = Scheduler{}
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5120,7 +5606,7 @@ func (x *Scheduler) String() string {
 func (*Scheduler) ProtoMessage() {}
 
 func (x *Scheduler) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5133,7 +5619,7 @@ func (x *Scheduler) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduler.ProtoReflect.Descriptor instead.
 func (*Scheduler) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{32}
+	return file_messages_model_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Scheduler) GetStrategy() string {
@@ -5141,6 +5627,13 @@ func (x *Scheduler) GetStrategy() string {
 		return x.Strategy
 	}
 	return ""
+}
+
+func (x *Scheduler) GetRestricted() bool {
+	if x != nil {
+		return x.Restricted
+	}
+	return false
 }
 
 // StatusChange is one of the latest changes of a processor's status.
@@ -5156,7 +5649,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5661,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5674,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{33}
+	return file_messages_model_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -5216,7 +5709,8 @@ var File_messages_model_proto protoreflect.FileDescriptor
 
 const file_messages_model_proto_rawDesc = "" +
 	"\n" +
-	"\x14messages/model.proto\x12\aflow.v1\x1a\x16messages/options.proto\"\xe2\t\n" +
+	"\x14messages/model.proto\x12\aflow.v1\x1a\x16messages/options.proto\x1a\x15messages/source.proto\"\x8d\n" +
+	"\n" +
 	"\x06Object\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -5251,7 +5745,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\tscheduler\x18\" \x01(\v2\x12.flow.v1.SchedulerH\x00R\tscheduler\x12&\n" +
 	"\x05token\x18# \x01(\v2\x0e.flow.v1.TokenH\x00R\x05token\x12)\n" +
 	"\x06secret\x18$ \x01(\v2\x0f.flow.v1.SecretH\x00R\x06secret\x12#\n" +
-	"\x04sink\x18% \x01(\v2\r.flow.v1.SinkH\x00R\x04sink\x123\n" +
+	"\x04sink\x18% \x01(\v2\r.flow.v1.SinkH\x00R\x04sink\x12)\n" +
+	"\x06source\x18& \x01(\v2\x0f.flow.v1.SourceH\x00R\x06source\x123\n" +
 	"\n" +
 	"join_token\x18- \x01(\v2\x12.flow.v1.JoinTokenH\x00R\tjoinToken\x12&\n" +
 	"\x05quota\x18P \x01(\v2\x0e.flow.v1.QuotaH\x00R\x05quotaB\x06\n" +
@@ -5277,7 +5772,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xe3\x15\n" +
+	"\"\xbb\x17\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -5363,12 +5858,36 @@ const file_messages_model_proto_rawDesc = "" +
 	"\fpublic_hooks\x18\xb3\x01 \x01(\bB\x04\x98\xb5\x18\x01R\vpublicHooks\x12*\n" +
 	"\rbuild_secrets\x18\xbe\x01 \x03(\tB\x04\x98\xb5\x18\x01R\fbuildSecrets\x122\n" +
 	"\x13requested_partition\x18\xc8\x01 \x01(\rB\x00R\x12requestedPartition\x12,\n" +
-	"\x0emanage_sockets\x18\xb7\x01 \x01(\bB\x04\x98\xb5\x18\x01R\rmanageSockets\x1a<\n" +
+	"\x0emanage_sockets\x18\xb7\x01 \x01(\bB\x04\x98\xb5\x18\x01R\rmanageSockets\x12\x1d\n" +
+	"\x06canary\x18\xd2\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x06canary\x122\n" +
+	"\n" +
+	"canary_run\x18\xd3\x01 \x01(\v2\x12.flow.v1.CanaryRunR\tcanaryRun\x12\x19\n" +
+	"\x04lock\x18\xd4\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x04lock\x12\x1c\n" +
+	"\tlocked_by\x18\xd5\x01 \x01(\tR\blockedBy\x12(\n" +
+	"\x0fprevious_commit\x18\xd6\x01 \x01(\tR\x0epreviousCommit\x12 \n" +
+	"\vrolled_back\x18\xd7\x01 \x01(\bR\n" +
+	"rolledBack\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\t\n" +
 	"\a_weightB\a\n" +
-	"\x05_idle\"\xc4\x02\n" +
+	"\x05_idle\"y\n" +
+	"\tCanaryRun\x12\x14\n" +
+	"\x05state\x18\x01 \x01(\tR\x05state\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x18\n" +
+	"\astarted\x18\x03 \x01(\x03R\astarted\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05added\x18\x05 \x03(\tR\x05added\"m\n" +
+	"\fCanaryCounts\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x125\n" +
+	"\tfunctions\x18\x02 \x03(\v2\x17.flow.v1.CanaryFunctionR\tfunctions\x12\x16\n" +
+	"\x06pinned\x18\x03 \x01(\x04R\x06pinned\"\xac\x01\n" +
+	"\x0eCanaryFunction\x12\x1a\n" +
+	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x1b\n" +
+	"\told_calls\x18\x02 \x01(\x04R\boldCalls\x12!\n" +
+	"\fold_failures\x18\x03 \x01(\x04R\voldFailures\x12\x1b\n" +
+	"\tnew_calls\x18\x04 \x01(\x04R\bnewCalls\x12!\n" +
+	"\fnew_failures\x18\x05 \x01(\x04R\vnewFailures\"\xc4\x02\n" +
 	"\x04Code\x12\x18\n" +
 	"\agitrepo\x18\x01 \x01(\tR\agitrepo\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -5594,13 +6113,14 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x06sealed\x18\x01 \x01(\fB\x04\x98\xb5\x18\x01R\x06sealed\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12&\n" +
 	"\vdescription\x18\x03 \x01(\tB\x04\x98\xb5\x18\x01R\vdescription\x12\x17\n" +
-	"\aused_by\x18\x04 \x03(\tR\x06usedBy\"\x8d\x01\n" +
+	"\aused_by\x18\x04 \x03(\tR\x06usedBy\"\xaa\x01\n" +
 	"\tJoinToken\x12\x1c\n" +
 	"\tscheduler\x18\x01 \x01(\tR\tscheduler\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x12\n" +
 	"\x04ends\x18\x03 \x01(\x03R\x04ends\x12\x16\n" +
 	"\x06sealed\x18\x04 \x01(\fR\x06sealed\x12 \n" +
-	"\vfingerprint\x18\x05 \x01(\fR\vfingerprint\"\xc8\x01\n" +
+	"\vfingerprint\x18\x05 \x01(\fR\vfingerprint\x12\x1b\n" +
+	"\tmax_nodes\x18\x06 \x01(\rR\bmaxNodes\"\xc8\x01\n" +
 	"\x05Quota\x12$\n" +
 	"\n" +
 	"processors\x18\x01 \x03(\tB\x04\x98\xb5\x18\x01R\n" +
@@ -5658,7 +6178,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04name\x18\n" +
 	" \x01(\tR\x04name\x12\x16\n" +
 	"\x06behind\x18\v \x01(\x03R\x06behind\x12\x14\n" +
-	"\x05since\x18\f \x01(\x03R\x05since\"\xb2\x05\n" +
+	"\x05since\x18\f \x01(\x03R\x05since\"\xde\x06\n" +
 	"\aNetwork\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x1e\n" +
@@ -5686,7 +6206,24 @@ const file_messages_model_proto_rawDesc = "" +
 	"\vblob_secret\x18\xdd\x01 \x01(\tB\x04\x98\xb5\x18\x01R\n" +
 	"blobSecret\x12$\n" +
 	"\n" +
-	"keep_bytes\x18\xde\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepBytes\"\xcf\x01\n" +
+	"keep_bytes\x18\xde\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepBytes\x12\"\n" +
+	"\tbackup_to\x18\xf0\x01 \x01(\tB\x04\x98\xb5\x18\x01R\bbackupTo\x12*\n" +
+	"\rbackup_secret\x18\xf1\x01 \x01(\tB\x04\x98\xb5\x18\x01R\fbackupSecret\x122\n" +
+	"\x11backup_recipients\x18\xf2\x01 \x03(\tB\x04\x98\xb5\x18\x01R\x10backupRecipients\x12&\n" +
+	"\vbackup_keep\x18\xf3\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\n" +
+	"backupKeep\"\x88\x02\n" +
+	"\fBackupStatus\x12\x0e\n" +
+	"\x02to\x18\x01 \x01(\tR\x02to\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1a\n" +
+	"\bposition\x18\x03 \x01(\x03R\bposition\x12\x10\n" +
+	"\x03lag\x18\x04 \x01(\x03R\x03lag\x12\x18\n" +
+	"\aproblem\x18\x05 \x01(\tR\aproblem\x12\x17\n" +
+	"\abase_at\x18\x06 \x01(\x03R\x06baseAt\x12\x19\n" +
+	"\bgap_from\x18\a \x01(\x03R\agapFrom\x12\x1b\n" +
+	"\tgap_until\x18\b \x01(\x03R\bgapUntil\x12#\n" +
+	"\rsuperseded_by\x18\t \x01(\tR\fsupersededBy\x12\x14\n" +
+	"\x05since\x18\n" +
+	" \x01(\x03R\x05since\"\xcf\x01\n" +
 	"\fOIDCSettings\x12\x16\n" +
 	"\x06issuer\x18\x01 \x01(\tR\x06issuer\x12\x1b\n" +
 	"\tclient_id\x18\x02 \x01(\tR\bclientId\x12\x16\n" +
@@ -5720,14 +6257,17 @@ const file_messages_model_proto_rawDesc = "" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12\x12\n" +
 	"\x04deny\x18\x02 \x01(\bR\x04deny\x12\x16\n" +
 	"\x06secret\x18\x03 \x01(\tR\x06secret\x12\x19\n" +
-	"\bhost_key\x18\x04 \x01(\tR\ahostKey\"-\n" +
+	"\bhost_key\x18\x04 \x01(\tR\ahostKey\"S\n" +
 	"\tScheduler\x12 \n" +
-	"\bstrategy\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\bstrategy\"j\n" +
+	"\bstrategy\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\bstrategy\x12$\n" +
+	"\n" +
+	"restricted\x18\x02 \x01(\bB\x04\x98\xb5\x18\x01R\n" +
+	"restricted\"j\n" +
 	"\fStatusChange\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
 	"\x04time\x18\x03 \x01(\x03R\x04time\x12\x14\n" +
-	"\x05index\x18\x04 \x01(\x04R\x05index*\xf4\x02\n" +
+	"\x05index\x18\x04 \x01(\x04R\x05index*\x85\x03\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x0e\n" +
 	"\n" +
@@ -5751,17 +6291,19 @@ const file_messages_model_proto_rawDesc = "" +
 	"\n" +
 	"KIND_TOKEN\x10\x10\x12\x0f\n" +
 	"\vKIND_SECRET\x10\x11\x12\r\n" +
-	"\tKIND_SINK\x10\x12\x12\x13\n" +
+	"\tKIND_SINK\x10\x12\x12\x0f\n" +
+	"\vKIND_SOURCE\x10\x13\x12\x13\n" +
 	"\x0fKIND_JOIN_TOKEN\x10\x19\x12\x0e\n" +
 	"\n" +
-	"KIND_QUOTA\x10P*\xa0\x01\n" +
+	"KIND_QUOTA\x10P*\xb3\x01\n" +
 	"\fFunctionKind\x12\x12\n" +
 	"\x0eFUNCTION_PLAIN\x10\x00\x12\x16\n" +
 	"\x12FUNCTION_GENERATOR\x10\x01\x12\x14\n" +
 	"\x10FUNCTION_DURABLE\x10\x02\x12\x13\n" +
 	"\x0fFUNCTION_METHOD\x10\x03\x12\x1c\n" +
 	"\x18FUNCTION_READONLY_METHOD\x10\x04\x12\x1b\n" +
-	"\x17FUNCTION_DURABLE_METHOD\x10\x05*u\n" +
+	"\x17FUNCTION_DURABLE_METHOD\x10\x05\x12\x11\n" +
+	"\rFUNCTION_STEP\x10\x06*u\n" +
 	"\fArgumentKind\x12\x13\n" +
 	"\x0fPOSITIONAL_ONLY\x10\x00\x12\x19\n" +
 	"\x15POSITIONAL_OR_KEYWORD\x10\x01\x12\x12\n" +
@@ -5782,7 +6324,7 @@ func file_messages_model_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_model_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_messages_model_proto_goTypes = []any{
 	(Kind)(0),                // 0: flow.v1.Kind
 	(FunctionKind)(0),        // 1: flow.v1.FunctionKind
@@ -5790,85 +6332,93 @@ var file_messages_model_proto_goTypes = []any{
 	(*Object)(nil),           // 3: flow.v1.Object
 	(*Queue)(nil),            // 4: flow.v1.Queue
 	(*Processor)(nil),        // 5: flow.v1.Processor
-	(*Code)(nil),             // 6: flow.v1.Code
-	(*Override)(nil),         // 7: flow.v1.Override
-	(*Socket)(nil),           // 8: flow.v1.Socket
-	(*Plug)(nil),             // 9: flow.v1.Plug
-	(*Task)(nil),             // 10: flow.v1.Task
-	(*Webhook)(nil),          // 11: flow.v1.Webhook
-	(*Setting)(nil),          // 12: flow.v1.Setting
-	(*Argument)(nil),         // 13: flow.v1.Argument
-	(*Node)(nil),             // 14: flow.v1.Node
-	(*Agent)(nil),            // 15: flow.v1.Agent
-	(*Worker)(nil),           // 16: flow.v1.Worker
-	(*Deployment)(nil),       // 17: flow.v1.Deployment
-	(*User)(nil),             // 18: flow.v1.User
-	(*OIDCAccount)(nil),      // 19: flow.v1.OIDCAccount
-	(*Role)(nil),             // 20: flow.v1.Role
-	(*Token)(nil),            // 21: flow.v1.Token
-	(*Secret)(nil),           // 22: flow.v1.Secret
-	(*JoinToken)(nil),        // 23: flow.v1.JoinToken
-	(*Quota)(nil),            // 24: flow.v1.Quota
-	(*Audited)(nil),          // 25: flow.v1.Audited
-	(*Privilege)(nil),        // 26: flow.v1.Privilege
-	(*Sink)(nil),             // 27: flow.v1.Sink
-	(*SinkProgress)(nil),     // 28: flow.v1.SinkProgress
-	(*Network)(nil),          // 29: flow.v1.Network
-	(*OIDCSettings)(nil),     // 30: flow.v1.OIDCSettings
-	(*StoredRepository)(nil), // 31: flow.v1.StoredRepository
-	(*StoredCommit)(nil),     // 32: flow.v1.StoredCommit
-	(*SourceFile)(nil),       // 33: flow.v1.SourceFile
-	(*Repository)(nil),       // 34: flow.v1.Repository
-	(*Scheduler)(nil),        // 35: flow.v1.Scheduler
-	(*StatusChange)(nil),     // 36: flow.v1.StatusChange
-	nil,                      // 37: flow.v1.Processor.ResourcesEntry
-	nil,                      // 38: flow.v1.Node.ResourcesEntry
-	nil,                      // 39: flow.v1.Quota.ResourcesEntry
+	(*CanaryRun)(nil),        // 6: flow.v1.CanaryRun
+	(*CanaryCounts)(nil),     // 7: flow.v1.CanaryCounts
+	(*CanaryFunction)(nil),   // 8: flow.v1.CanaryFunction
+	(*Code)(nil),             // 9: flow.v1.Code
+	(*Override)(nil),         // 10: flow.v1.Override
+	(*Socket)(nil),           // 11: flow.v1.Socket
+	(*Plug)(nil),             // 12: flow.v1.Plug
+	(*Task)(nil),             // 13: flow.v1.Task
+	(*Webhook)(nil),          // 14: flow.v1.Webhook
+	(*Setting)(nil),          // 15: flow.v1.Setting
+	(*Argument)(nil),         // 16: flow.v1.Argument
+	(*Node)(nil),             // 17: flow.v1.Node
+	(*Agent)(nil),            // 18: flow.v1.Agent
+	(*Worker)(nil),           // 19: flow.v1.Worker
+	(*Deployment)(nil),       // 20: flow.v1.Deployment
+	(*User)(nil),             // 21: flow.v1.User
+	(*OIDCAccount)(nil),      // 22: flow.v1.OIDCAccount
+	(*Role)(nil),             // 23: flow.v1.Role
+	(*Token)(nil),            // 24: flow.v1.Token
+	(*Secret)(nil),           // 25: flow.v1.Secret
+	(*JoinToken)(nil),        // 26: flow.v1.JoinToken
+	(*Quota)(nil),            // 27: flow.v1.Quota
+	(*Audited)(nil),          // 28: flow.v1.Audited
+	(*Privilege)(nil),        // 29: flow.v1.Privilege
+	(*Sink)(nil),             // 30: flow.v1.Sink
+	(*SinkProgress)(nil),     // 31: flow.v1.SinkProgress
+	(*Network)(nil),          // 32: flow.v1.Network
+	(*BackupStatus)(nil),     // 33: flow.v1.BackupStatus
+	(*OIDCSettings)(nil),     // 34: flow.v1.OIDCSettings
+	(*StoredRepository)(nil), // 35: flow.v1.StoredRepository
+	(*StoredCommit)(nil),     // 36: flow.v1.StoredCommit
+	(*SourceFile)(nil),       // 37: flow.v1.SourceFile
+	(*Repository)(nil),       // 38: flow.v1.Repository
+	(*Scheduler)(nil),        // 39: flow.v1.Scheduler
+	(*StatusChange)(nil),     // 40: flow.v1.StatusChange
+	nil,                      // 41: flow.v1.Processor.ResourcesEntry
+	nil,                      // 42: flow.v1.Node.ResourcesEntry
+	nil,                      // 43: flow.v1.Quota.ResourcesEntry
+	(*Source)(nil),           // 44: flow.v1.Source
 }
 var file_messages_model_proto_depIdxs = []int32{
 	0,  // 0: flow.v1.Object.kind:type_name -> flow.v1.Kind
 	4,  // 1: flow.v1.Object.queue:type_name -> flow.v1.Queue
 	5,  // 2: flow.v1.Object.processor:type_name -> flow.v1.Processor
-	8,  // 3: flow.v1.Object.socket:type_name -> flow.v1.Socket
-	9,  // 4: flow.v1.Object.plug:type_name -> flow.v1.Plug
-	10, // 5: flow.v1.Object.task:type_name -> flow.v1.Task
-	13, // 6: flow.v1.Object.argument:type_name -> flow.v1.Argument
-	14, // 7: flow.v1.Object.node:type_name -> flow.v1.Node
-	15, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
-	16, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
-	17, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
-	18, // 11: flow.v1.Object.user:type_name -> flow.v1.User
-	20, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
-	26, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
-	29, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
-	35, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
-	21, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
-	22, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
-	27, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
-	23, // 19: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
-	24, // 20: flow.v1.Object.quota:type_name -> flow.v1.Quota
-	6,  // 21: flow.v1.Processor.serving:type_name -> flow.v1.Code
-	7,  // 22: flow.v1.Processor.overrides:type_name -> flow.v1.Override
-	37, // 23: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
-	7,  // 24: flow.v1.Code.overrides:type_name -> flow.v1.Override
-	1,  // 25: flow.v1.Socket.kind:type_name -> flow.v1.FunctionKind
-	1,  // 26: flow.v1.Task.kind:type_name -> flow.v1.FunctionKind
-	12, // 27: flow.v1.Task.settings:type_name -> flow.v1.Setting
-	11, // 28: flow.v1.Task.webhook:type_name -> flow.v1.Webhook
-	2,  // 29: flow.v1.Argument.kind:type_name -> flow.v1.ArgumentKind
-	38, // 30: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
-	19, // 31: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
-	39, // 32: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
-	0,  // 33: flow.v1.Audited.kind:type_name -> flow.v1.Kind
-	28, // 34: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
-	34, // 35: flow.v1.Network.repositories:type_name -> flow.v1.Repository
-	30, // 36: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
-	33, // 37: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	11, // 3: flow.v1.Object.socket:type_name -> flow.v1.Socket
+	12, // 4: flow.v1.Object.plug:type_name -> flow.v1.Plug
+	13, // 5: flow.v1.Object.task:type_name -> flow.v1.Task
+	16, // 6: flow.v1.Object.argument:type_name -> flow.v1.Argument
+	17, // 7: flow.v1.Object.node:type_name -> flow.v1.Node
+	18, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
+	19, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
+	20, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
+	21, // 11: flow.v1.Object.user:type_name -> flow.v1.User
+	23, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
+	29, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
+	32, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
+	39, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
+	24, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
+	25, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
+	30, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
+	44, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
+	26, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
+	27, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
+	9,  // 22: flow.v1.Processor.serving:type_name -> flow.v1.Code
+	10, // 23: flow.v1.Processor.overrides:type_name -> flow.v1.Override
+	41, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
+	6,  // 25: flow.v1.Processor.canary_run:type_name -> flow.v1.CanaryRun
+	8,  // 26: flow.v1.CanaryCounts.functions:type_name -> flow.v1.CanaryFunction
+	10, // 27: flow.v1.Code.overrides:type_name -> flow.v1.Override
+	1,  // 28: flow.v1.Socket.kind:type_name -> flow.v1.FunctionKind
+	1,  // 29: flow.v1.Task.kind:type_name -> flow.v1.FunctionKind
+	15, // 30: flow.v1.Task.settings:type_name -> flow.v1.Setting
+	14, // 31: flow.v1.Task.webhook:type_name -> flow.v1.Webhook
+	2,  // 32: flow.v1.Argument.kind:type_name -> flow.v1.ArgumentKind
+	42, // 33: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
+	22, // 34: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
+	43, // 35: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
+	0,  // 36: flow.v1.Audited.kind:type_name -> flow.v1.Kind
+	31, // 37: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
+	38, // 38: flow.v1.Network.repositories:type_name -> flow.v1.Repository
+	34, // 39: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
+	37, // 40: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
+	41, // [41:41] is the sub-list for method output_type
+	41, // [41:41] is the sub-list for method input_type
+	41, // [41:41] is the sub-list for extension type_name
+	41, // [41:41] is the sub-list for extension extendee
+	0,  // [0:41] is the sub-list for field type_name
 }
 
 func init() { file_messages_model_proto_init() }
@@ -5877,6 +6427,7 @@ func file_messages_model_proto_init() {
 		return
 	}
 	file_messages_options_proto_init()
+	file_messages_source_proto_init()
 	file_messages_model_proto_msgTypes[0].OneofWrappers = []any{
 		(*Object_Queue)(nil),
 		(*Object_Processor)(nil),
@@ -5896,18 +6447,19 @@ func file_messages_model_proto_init() {
 		(*Object_Token)(nil),
 		(*Object_Secret)(nil),
 		(*Object_Sink)(nil),
+		(*Object_Source)(nil),
 		(*Object_JoinToken)(nil),
 		(*Object_Quota)(nil),
 	}
 	file_messages_model_proto_msgTypes[2].OneofWrappers = []any{}
-	file_messages_model_proto_msgTypes[5].OneofWrappers = []any{}
+	file_messages_model_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_model_proto_rawDesc), len(file_messages_model_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   37,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -9,12 +9,12 @@ func (o *Object) OwnedSince() int64 { return max(o.GetCreated(), o.GetTransferre
 // Shows reports whether a call is visible. A nil Sight shows every call.
 func (s *Sight) Shows(c *Call) bool {
 	switch {
-	case s == nil, slices.Contains(s.Sockets, c.Socket):
+	case s == nil, slices.Contains(s.Sockets, OwnerSocket(c.Socket)):
 		return true
 	case c.Received < s.Since:
 		return false
 	case s.LimitedOwner != "":
-		return c.Owner == s.LimitedOwner && slices.Contains(s.LimitedSockets, c.Socket)
+		return c.Owner == s.LimitedOwner && slices.Contains(s.LimitedSockets, OwnerSocket(c.Socket))
 	}
 	return c.Owner == s.Owner
 }

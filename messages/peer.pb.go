@@ -29,6 +29,7 @@ type ProposeRequest struct {
 	Group         uint32                 `protobuf:"varint,1,opt,name=group,proto3" json:"group,omitempty"`
 	Type          uint32                 `protobuf:"varint,2,opt,name=type,proto3" json:"type,omitempty"`
 	Command       []byte                 `protobuf:"bytes,3,opt,name=command,proto3" json:"command,omitempty"`
+	Receipts      []byte                 `protobuf:"bytes,4,opt,name=receipts,proto3" json:"receipts,omitempty"` // from a worker node, for the references in the command; see CallClaim
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -80,6 +81,13 @@ func (x *ProposeRequest) GetType() uint32 {
 func (x *ProposeRequest) GetCommand() []byte {
 	if x != nil {
 		return x.Command
+	}
+	return nil
+}
+
+func (x *ProposeRequest) GetReceipts() []byte {
+	if x != nil {
+		return x.Receipts
 	}
 	return nil
 }
@@ -240,11 +248,14 @@ type QueryRequest struct {
 	//	*QueryRequest_Chunks
 	//	*QueryRequest_Schedules
 	//	*QueryRequest_Dead
+	//	*QueryRequest_NamedSchedules
 	//	*QueryRequest_Explain
 	//	*QueryRequest_Logs
 	//	*QueryRequest_Redrive
 	//	*QueryRequest_Find
 	//	*QueryRequest_Sinks
+	//	*QueryRequest_Sources
+	//	*QueryRequest_Pressure
 	//	*QueryRequest_Waiting
 	//	*QueryRequest_Standings
 	//	*QueryRequest_Workflow
@@ -263,9 +274,13 @@ type QueryRequest struct {
 	//	*QueryRequest_Blobs
 	//	*QueryRequest_CallBlobs
 	//	*QueryRequest_WorkflowPins
+	//	*QueryRequest_Recording
+	//	*QueryRequest_Lease
+	//	*QueryRequest_Canary
 	//	*QueryRequest_Demand
 	Query         isQueryRequest_Query `protobuf_oneof:"query"`
-	Skip          int64                `protobuf:"varint,6,opt,name=skip,proto3" json:"skip,omitempty"` // with list: rows to pass over, behind the page token
+	Skip          int64                `protobuf:"varint,6,opt,name=skip,proto3" json:"skip,omitempty"`  // with list: rows to pass over, behind the page token
+	Step          []byte               `protobuf:"bytes,140,opt,name=step,proto3" json:"step,omitempty"` // with journal: the step of that call that the sender is running
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -384,6 +399,15 @@ func (x *QueryRequest) GetDead() *DeadQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetNamedSchedules() *NamedSchedulesQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_NamedSchedules); ok {
+			return x.NamedSchedules
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetExplain() *ExplainQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Explain); ok {
@@ -424,6 +448,24 @@ func (x *QueryRequest) GetSinks() *SinksQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Sinks); ok {
 			return x.Sinks
+		}
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetSources() *SourcesQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Sources); ok {
+			return x.Sources
+		}
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetPressure() *PressureQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Pressure); ok {
+			return x.Pressure
 		}
 	}
 	return nil
@@ -591,6 +633,33 @@ func (x *QueryRequest) GetWorkflowPins() *WorkflowPinsQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetRecording() *RecordingQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Recording); ok {
+			return x.Recording
+		}
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetLease() *LeaseQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Lease); ok {
+			return x.Lease
+		}
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetCanary() *CanaryQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Canary); ok {
+			return x.Canary
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetDemand() *GetDemandRequest {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Demand); ok {
@@ -605,6 +674,13 @@ func (x *QueryRequest) GetSkip() int64 {
 		return x.Skip
 	}
 	return 0
+}
+
+func (x *QueryRequest) GetStep() []byte {
+	if x != nil {
+		return x.Step
+	}
+	return nil
 }
 
 type isQueryRequest_Query interface {
@@ -639,6 +715,10 @@ type QueryRequest_Dead struct {
 	Dead *DeadQuery `protobuf:"bytes,21,opt,name=dead,proto3,oneof"`
 }
 
+type QueryRequest_NamedSchedules struct {
+	NamedSchedules *NamedSchedulesQuery `protobuf:"bytes,22,opt,name=named_schedules,json=namedSchedules,proto3,oneof"` // from LevelNamedSchedules on
+}
+
 type QueryRequest_Explain struct {
 	Explain *ExplainQuery `protobuf:"bytes,51,opt,name=explain,proto3,oneof"`
 }
@@ -657,6 +737,14 @@ type QueryRequest_Find struct {
 
 type QueryRequest_Sinks struct {
 	Sinks *SinksQuery `protobuf:"bytes,60,opt,name=sinks,proto3,oneof"`
+}
+
+type QueryRequest_Sources struct {
+	Sources *SourcesQuery `protobuf:"bytes,185,opt,name=sources,proto3,oneof"` // from LevelSources on
+}
+
+type QueryRequest_Pressure struct {
+	Pressure *PressureQuery `protobuf:"bytes,186,opt,name=pressure,proto3,oneof"` // from LevelSources on
 }
 
 type QueryRequest_Waiting struct {
@@ -693,7 +781,7 @@ type QueryRequest_Actors struct {
 }
 
 type QueryRequest_Items struct {
-	Items *ItemsRequest `protobuf:"bytes,82,opt,name=items,proto3,oneof"` // does not wait
+	Items *ItemsRequest `protobuf:"bytes,82,opt,name=items,proto3,oneof"` // waits only at the leader, and only if it has a timeout
 }
 
 type QueryRequest_Journal struct {
@@ -734,6 +822,18 @@ type QueryRequest_WorkflowPins struct {
 	WorkflowPins *WorkflowPinsQuery `protobuf:"bytes,240,opt,name=workflow_pins,json=workflowPins,proto3,oneof"` // from LevelCountedPins on
 }
 
+type QueryRequest_Recording struct {
+	Recording *RecordingQuery `protobuf:"bytes,260,opt,name=recording,proto3,oneof"` // from LevelRecordings on
+}
+
+type QueryRequest_Lease struct {
+	Lease *LeaseQuery `protobuf:"bytes,283,opt,name=lease,proto3,oneof"` // from LevelLeasedReads on
+}
+
+type QueryRequest_Canary struct {
+	Canary *CanaryQuery `protobuf:"bytes,210,opt,name=canary,proto3,oneof"` // from LevelRollouts on
+}
+
 type QueryRequest_Demand struct {
 	Demand *GetDemandRequest `protobuf:"bytes,181,opt,name=demand,proto3,oneof"` // for the leader of the meta group
 }
@@ -752,6 +852,8 @@ func (*QueryRequest_Schedules) isQueryRequest_Query() {}
 
 func (*QueryRequest_Dead) isQueryRequest_Query() {}
 
+func (*QueryRequest_NamedSchedules) isQueryRequest_Query() {}
+
 func (*QueryRequest_Explain) isQueryRequest_Query() {}
 
 func (*QueryRequest_Logs) isQueryRequest_Query() {}
@@ -761,6 +863,10 @@ func (*QueryRequest_Redrive) isQueryRequest_Query() {}
 func (*QueryRequest_Find) isQueryRequest_Query() {}
 
 func (*QueryRequest_Sinks) isQueryRequest_Query() {}
+
+func (*QueryRequest_Sources) isQueryRequest_Query() {}
+
+func (*QueryRequest_Pressure) isQueryRequest_Query() {}
 
 func (*QueryRequest_Waiting) isQueryRequest_Query() {}
 
@@ -797,6 +903,12 @@ func (*QueryRequest_Blobs) isQueryRequest_Query() {}
 func (*QueryRequest_CallBlobs) isQueryRequest_Query() {}
 
 func (*QueryRequest_WorkflowPins) isQueryRequest_Query() {}
+
+func (*QueryRequest_Recording) isQueryRequest_Query() {}
+
+func (*QueryRequest_Lease) isQueryRequest_Query() {}
+
+func (*QueryRequest_Canary) isQueryRequest_Query() {}
 
 func (*QueryRequest_Demand) isQueryRequest_Query() {}
 
@@ -1746,6 +1858,67 @@ func (x *KeptMember) GetFailed() bool {
 	return false
 }
 
+// RecordingQuery asks for a call's recording, or for the time since which a processor's code serves.
+type RecordingQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	FromTurn      int32                  `protobuf:"varint,2,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"` // as in GetRecordingRequest
+	Processor     string                 `protobuf:"bytes,3,opt,name=processor,proto3" json:"processor,omitempty"`                // an id; set instead of the call's
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordingQuery) Reset() {
+	*x = RecordingQuery{}
+	mi := &file_messages_peer_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordingQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordingQuery) ProtoMessage() {}
+
+func (x *RecordingQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordingQuery.ProtoReflect.Descriptor instead.
+func (*RecordingQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *RecordingQuery) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *RecordingQuery) GetFromTurn() int32 {
+	if x != nil {
+		return x.FromTurn
+	}
+	return 0
+}
+
+func (x *RecordingQuery) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
 type CallQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1756,7 +1929,7 @@ type CallQuery struct {
 
 func (x *CallQuery) Reset() {
 	*x = CallQuery{}
-	mi := &file_messages_peer_proto_msgTypes[20]
+	mi := &file_messages_peer_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1941,7 @@ func (x *CallQuery) String() string {
 func (*CallQuery) ProtoMessage() {}
 
 func (x *CallQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[20]
+	mi := &file_messages_peer_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1954,7 @@ func (x *CallQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallQuery.ProtoReflect.Descriptor instead.
 func (*CallQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{20}
+	return file_messages_peer_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CallQuery) GetId() []byte {
@@ -1808,7 +1981,7 @@ type StatsQuery struct {
 
 func (x *StatsQuery) Reset() {
 	*x = StatsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[21]
+	mi := &file_messages_peer_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +1993,7 @@ func (x *StatsQuery) String() string {
 func (*StatsQuery) ProtoMessage() {}
 
 func (x *StatsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[21]
+	mi := &file_messages_peer_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +2006,7 @@ func (x *StatsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatsQuery.ProtoReflect.Descriptor instead.
 func (*StatsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{21}
+	return file_messages_peer_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *StatsQuery) GetSocket() string {
@@ -1853,7 +2026,7 @@ type GatesQuery struct {
 
 func (x *GatesQuery) Reset() {
 	*x = GatesQuery{}
-	mi := &file_messages_peer_proto_msgTypes[22]
+	mi := &file_messages_peer_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1865,7 +2038,7 @@ func (x *GatesQuery) String() string {
 func (*GatesQuery) ProtoMessage() {}
 
 func (x *GatesQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[22]
+	mi := &file_messages_peer_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1878,7 +2051,7 @@ func (x *GatesQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatesQuery.ProtoReflect.Descriptor instead.
 func (*GatesQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{22}
+	return file_messages_peer_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GatesQuery) GetSocket() string {
@@ -1894,13 +2067,14 @@ type ChunksQuery struct {
 	Hash          []byte                 `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
 	First         uint32                 `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"` // index of the first chunk
 	Count         uint32                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	Call          []byte                 `protobuf:"bytes,4,opt,name=call,proto3" json:"call,omitempty"` // from a worker node: a call that it runs, and that refers to the value
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChunksQuery) Reset() {
 	*x = ChunksQuery{}
-	mi := &file_messages_peer_proto_msgTypes[23]
+	mi := &file_messages_peer_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1912,7 +2086,7 @@ func (x *ChunksQuery) String() string {
 func (*ChunksQuery) ProtoMessage() {}
 
 func (x *ChunksQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[23]
+	mi := &file_messages_peer_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1925,7 +2099,7 @@ func (x *ChunksQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunksQuery.ProtoReflect.Descriptor instead.
 func (*ChunksQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{23}
+	return file_messages_peer_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ChunksQuery) GetHash() []byte {
@@ -1949,6 +2123,13 @@ func (x *ChunksQuery) GetCount() uint32 {
 	return 0
 }
 
+func (x *ChunksQuery) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
 // Chunks is a part of a large value.
 type Chunks struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1959,7 +2140,7 @@ type Chunks struct {
 
 func (x *Chunks) Reset() {
 	*x = Chunks{}
-	mi := &file_messages_peer_proto_msgTypes[24]
+	mi := &file_messages_peer_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2152,7 @@ func (x *Chunks) String() string {
 func (*Chunks) ProtoMessage() {}
 
 func (x *Chunks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[24]
+	mi := &file_messages_peer_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2165,7 @@ func (x *Chunks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Chunks.ProtoReflect.Descriptor instead.
 func (*Chunks) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{24}
+	return file_messages_peer_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Chunks) GetData() [][]byte {
@@ -2003,7 +2184,7 @@ type SchedulesQuery struct {
 
 func (x *SchedulesQuery) Reset() {
 	*x = SchedulesQuery{}
-	mi := &file_messages_peer_proto_msgTypes[25]
+	mi := &file_messages_peer_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2015,7 +2196,7 @@ func (x *SchedulesQuery) String() string {
 func (*SchedulesQuery) ProtoMessage() {}
 
 func (x *SchedulesQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[25]
+	mi := &file_messages_peer_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2028,7 +2209,137 @@ func (x *SchedulesQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SchedulesQuery.ProtoReflect.Descriptor instead.
 func (*SchedulesQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{25}
+	return file_messages_peer_proto_rawDescGZIP(), []int{26}
+}
+
+// NamedSchedulesQuery requests a page of named schedules.
+type NamedSchedulesQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sockets       []string               `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"` // IDs; empty: all
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // only this schedule
+	Rows          int32                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	From          []byte                 `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"` // the previous page's next
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NamedSchedulesQuery) Reset() {
+	*x = NamedSchedulesQuery{}
+	mi := &file_messages_peer_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NamedSchedulesQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NamedSchedulesQuery) ProtoMessage() {}
+
+func (x *NamedSchedulesQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NamedSchedulesQuery.ProtoReflect.Descriptor instead.
+func (*NamedSchedulesQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *NamedSchedulesQuery) GetSockets() []string {
+	if x != nil {
+		return x.Sockets
+	}
+	return nil
+}
+
+func (x *NamedSchedulesQuery) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *NamedSchedulesQuery) GetRows() int32 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *NamedSchedulesQuery) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+// NamedSchedules is a page of named schedules.
+type NamedSchedules struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Schedules     []*NamedSchedule       `protobuf:"bytes,1,rep,name=schedules,proto3" json:"schedules,omitempty"`
+	Next          []byte                 `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`    // empty: this is the last page
+	Total         uint64                 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"` // of the requested sockets; 0 if none was requested
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NamedSchedules) Reset() {
+	*x = NamedSchedules{}
+	mi := &file_messages_peer_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NamedSchedules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NamedSchedules) ProtoMessage() {}
+
+func (x *NamedSchedules) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NamedSchedules.ProtoReflect.Descriptor instead.
+func (*NamedSchedules) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *NamedSchedules) GetSchedules() []*NamedSchedule {
+	if x != nil {
+		return x.Schedules
+	}
+	return nil
+}
+
+func (x *NamedSchedules) GetNext() []byte {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+func (x *NamedSchedules) GetTotal() uint64 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
 }
 
 // DeadQuery asks for dead letters, the latest first, or for one with its
@@ -2048,7 +2359,7 @@ type DeadQuery struct {
 
 func (x *DeadQuery) Reset() {
 	*x = DeadQuery{}
-	mi := &file_messages_peer_proto_msgTypes[26]
+	mi := &file_messages_peer_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2060,7 +2371,7 @@ func (x *DeadQuery) String() string {
 func (*DeadQuery) ProtoMessage() {}
 
 func (x *DeadQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[26]
+	mi := &file_messages_peer_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2073,7 +2384,7 @@ func (x *DeadQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadQuery.ProtoReflect.Descriptor instead.
 func (*DeadQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{26}
+	return file_messages_peer_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DeadQuery) GetId() []byte {
@@ -2135,7 +2446,7 @@ type DeadPage struct {
 
 func (x *DeadPage) Reset() {
 	*x = DeadPage{}
-	mi := &file_messages_peer_proto_msgTypes[27]
+	mi := &file_messages_peer_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2147,7 +2458,7 @@ func (x *DeadPage) String() string {
 func (*DeadPage) ProtoMessage() {}
 
 func (x *DeadPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[27]
+	mi := &file_messages_peer_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2160,7 +2471,7 @@ func (x *DeadPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadPage.ProtoReflect.Descriptor instead.
 func (*DeadPage) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{27}
+	return file_messages_peer_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DeadPage) GetLetters() []*DeadLetter {
@@ -2178,42 +2489,49 @@ func (x *DeadPage) GetNext() string {
 }
 
 type QueryResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"` // applied index of the view that was read
-	Call          *Call                  `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`
-	Page          *CallPage              `protobuf:"bytes,3,opt,name=page,proto3" json:"page,omitempty"`
-	Stats         *Stats                 `protobuf:"bytes,4,opt,name=stats,proto3" json:"stats,omitempty"`
-	Gate          *Gate                  `protobuf:"bytes,5,opt,name=gate,proto3" json:"gate,omitempty"`
-	Chunks        *Chunks                `protobuf:"bytes,56,opt,name=chunks,proto3" json:"chunks,omitempty"`
-	Schedules     []*ScheduleState       `protobuf:"bytes,20,rep,name=schedules,proto3" json:"schedules,omitempty"`
-	Dead          *DeadPage              `protobuf:"bytes,21,opt,name=dead,proto3" json:"dead,omitempty"`
-	Explanation   *Explanation           `protobuf:"bytes,51,opt,name=explanation,proto3" json:"explanation,omitempty"`
-	Logs          []*AttemptLog          `protobuf:"bytes,52,rep,name=logs,proto3" json:"logs,omitempty"`
-	Redriven      *Replies               `protobuf:"bytes,53,opt,name=redriven,proto3" json:"redriven,omitempty"`
-	Sinks         []*SinkProgress        `protobuf:"bytes,60,rep,name=sinks,proto3" json:"sinks,omitempty"`
-	Waiting       []string               `protobuf:"bytes,61,rep,name=waiting,proto3" json:"waiting,omitempty"` // ids of sockets
-	Standings     []*Standing            `protobuf:"bytes,62,rep,name=standings,proto3" json:"standings,omitempty"`
-	Workflow      *WorkflowStanding      `protobuf:"bytes,71,opt,name=workflow,proto3" json:"workflow,omitempty"`
-	Mailboxes     *ListMailboxesResponse `protobuf:"bytes,80,opt,name=mailboxes,proto3" json:"mailboxes,omitempty"`
-	Actors        *ListActorsResponse    `protobuf:"bytes,81,opt,name=actors,proto3" json:"actors,omitempty"`
-	Items         *ItemsResponse         `protobuf:"bytes,82,opt,name=items,proto3" json:"items,omitempty"`
-	Journal       *Journal               `protobuf:"bytes,83,opt,name=journal,proto3" json:"journal,omitempty"`
-	Pins          []*Pin                 `protobuf:"bytes,84,rep,name=pins,proto3" json:"pins,omitempty"`
-	Metrics       *StoredMetrics         `protobuf:"bytes,120,opt,name=metrics,proto3" json:"metrics,omitempty"`
-	Busiest       []*RankedSocket        `protobuf:"bytes,121,rep,name=busiest,proto3" json:"busiest,omitempty"`
-	Activity      []*SocketActivity      `protobuf:"bytes,122,rep,name=activity,proto3" json:"activity,omitempty"`
-	Backlogs      []*Backlog             `protobuf:"bytes,180,rep,name=backlogs,proto3" json:"backlogs,omitempty"`
-	Demand        *DemandReport          `protobuf:"bytes,181,opt,name=demand,proto3" json:"demand,omitempty"`
-	Blobs         *BlobRecords           `protobuf:"bytes,220,opt,name=blobs,proto3" json:"blobs,omitempty"`
-	CallBlobs     *CallBlobs             `protobuf:"bytes,221,opt,name=call_blobs,json=callBlobs,proto3" json:"call_blobs,omitempty"`
-	WorkflowPins  []*WorkflowPin         `protobuf:"bytes,240,rep,name=workflow_pins,json=workflowPins,proto3" json:"workflow_pins,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Index          uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"` // applied index of the view that was read
+	Call           *Call                  `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`
+	Page           *CallPage              `protobuf:"bytes,3,opt,name=page,proto3" json:"page,omitempty"`
+	Stats          *Stats                 `protobuf:"bytes,4,opt,name=stats,proto3" json:"stats,omitempty"`
+	Gate           *Gate                  `protobuf:"bytes,5,opt,name=gate,proto3" json:"gate,omitempty"`
+	Chunks         *Chunks                `protobuf:"bytes,56,opt,name=chunks,proto3" json:"chunks,omitempty"`
+	Schedules      []*ScheduleState       `protobuf:"bytes,20,rep,name=schedules,proto3" json:"schedules,omitempty"`
+	Dead           *DeadPage              `protobuf:"bytes,21,opt,name=dead,proto3" json:"dead,omitempty"`
+	NamedSchedules *NamedSchedules        `protobuf:"bytes,22,opt,name=named_schedules,json=namedSchedules,proto3" json:"named_schedules,omitempty"`
+	Explanation    *Explanation           `protobuf:"bytes,51,opt,name=explanation,proto3" json:"explanation,omitempty"`
+	Logs           []*AttemptLog          `protobuf:"bytes,52,rep,name=logs,proto3" json:"logs,omitempty"`
+	Redriven       *Replies               `protobuf:"bytes,53,opt,name=redriven,proto3" json:"redriven,omitempty"`
+	Sinks          []*SinkProgress        `protobuf:"bytes,60,rep,name=sinks,proto3" json:"sinks,omitempty"`
+	Sources        []*SourceReport        `protobuf:"bytes,185,rep,name=sources,proto3" json:"sources,omitempty"`
+	Pressure       []*Pressure            `protobuf:"bytes,186,rep,name=pressure,proto3" json:"pressure,omitempty"`
+	Waiting        []string               `protobuf:"bytes,61,rep,name=waiting,proto3" json:"waiting,omitempty"` // ids of sockets
+	Standings      []*Standing            `protobuf:"bytes,62,rep,name=standings,proto3" json:"standings,omitempty"`
+	Workflow       *WorkflowStanding      `protobuf:"bytes,71,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	Mailboxes      *ListMailboxesResponse `protobuf:"bytes,80,opt,name=mailboxes,proto3" json:"mailboxes,omitempty"`
+	Actors         *ListActorsResponse    `protobuf:"bytes,81,opt,name=actors,proto3" json:"actors,omitempty"`
+	Items          *ItemsResponse         `protobuf:"bytes,82,opt,name=items,proto3" json:"items,omitempty"`
+	Journal        *Journal               `protobuf:"bytes,83,opt,name=journal,proto3" json:"journal,omitempty"`
+	Pins           []*Pin                 `protobuf:"bytes,84,rep,name=pins,proto3" json:"pins,omitempty"`
+	Metrics        *StoredMetrics         `protobuf:"bytes,120,opt,name=metrics,proto3" json:"metrics,omitempty"`
+	Busiest        []*RankedSocket        `protobuf:"bytes,121,rep,name=busiest,proto3" json:"busiest,omitempty"`
+	Activity       []*SocketActivity      `protobuf:"bytes,122,rep,name=activity,proto3" json:"activity,omitempty"`
+	Backlogs       []*Backlog             `protobuf:"bytes,180,rep,name=backlogs,proto3" json:"backlogs,omitempty"`
+	Demand         *DemandReport          `protobuf:"bytes,181,opt,name=demand,proto3" json:"demand,omitempty"`
+	Blobs          *BlobRecords           `protobuf:"bytes,220,opt,name=blobs,proto3" json:"blobs,omitempty"`
+	CallBlobs      *CallBlobs             `protobuf:"bytes,221,opt,name=call_blobs,json=callBlobs,proto3" json:"call_blobs,omitempty"`
+	Recording      *Recording             `protobuf:"bytes,260,opt,name=recording,proto3" json:"recording,omitempty"`                            // its call is in call
+	ServingSince   int64                  `protobuf:"varint,261,opt,name=serving_since,json=servingSince,proto3" json:"serving_since,omitempty"` // see RecordedProcessor.since
+	WorkflowPins   []*WorkflowPin         `protobuf:"bytes,240,rep,name=workflow_pins,json=workflowPins,proto3" json:"workflow_pins,omitempty"`
+	Lease          *LeaseStatus           `protobuf:"bytes,283,opt,name=lease,proto3" json:"lease,omitempty"`
+	Canary         *CanaryCounts          `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *QueryResponse) Reset() {
 	*x = QueryResponse{}
-	mi := &file_messages_peer_proto_msgTypes[28]
+	mi := &file_messages_peer_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2543,7 @@ func (x *QueryResponse) String() string {
 func (*QueryResponse) ProtoMessage() {}
 
 func (x *QueryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[28]
+	mi := &file_messages_peer_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2556,7 @@ func (x *QueryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueryResponse.ProtoReflect.Descriptor instead.
 func (*QueryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{28}
+	return file_messages_peer_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *QueryResponse) GetIndex() uint64 {
@@ -2297,6 +2615,13 @@ func (x *QueryResponse) GetDead() *DeadPage {
 	return nil
 }
 
+func (x *QueryResponse) GetNamedSchedules() *NamedSchedules {
+	if x != nil {
+		return x.NamedSchedules
+	}
+	return nil
+}
+
 func (x *QueryResponse) GetExplanation() *Explanation {
 	if x != nil {
 		return x.Explanation
@@ -2321,6 +2646,20 @@ func (x *QueryResponse) GetRedriven() *Replies {
 func (x *QueryResponse) GetSinks() []*SinkProgress {
 	if x != nil {
 		return x.Sinks
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetSources() []*SourceReport {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetPressure() []*Pressure {
+	if x != nil {
+		return x.Pressure
 	}
 	return nil
 }
@@ -2430,9 +2769,37 @@ func (x *QueryResponse) GetCallBlobs() *CallBlobs {
 	return nil
 }
 
+func (x *QueryResponse) GetRecording() *Recording {
+	if x != nil {
+		return x.Recording
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetServingSince() int64 {
+	if x != nil {
+		return x.ServingSince
+	}
+	return 0
+}
+
 func (x *QueryResponse) GetWorkflowPins() []*WorkflowPin {
 	if x != nil {
 		return x.WorkflowPins
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetLease() *LeaseStatus {
+	if x != nil {
+		return x.Lease
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetCanary() *CanaryCounts {
+	if x != nil {
+		return x.Canary
 	}
 	return nil
 }
@@ -2453,7 +2820,7 @@ type CallPage struct {
 
 func (x *CallPage) Reset() {
 	*x = CallPage{}
-	mi := &file_messages_peer_proto_msgTypes[29]
+	mi := &file_messages_peer_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2465,7 +2832,7 @@ func (x *CallPage) String() string {
 func (*CallPage) ProtoMessage() {}
 
 func (x *CallPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[29]
+	mi := &file_messages_peer_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2478,7 +2845,7 @@ func (x *CallPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallPage.ProtoReflect.Descriptor instead.
 func (*CallPage) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{29}
+	return file_messages_peer_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CallPage) GetCalls() []*Call {
@@ -2557,7 +2924,7 @@ type Stats struct {
 
 func (x *Stats) Reset() {
 	*x = Stats{}
-	mi := &file_messages_peer_proto_msgTypes[30]
+	mi := &file_messages_peer_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2569,7 +2936,7 @@ func (x *Stats) String() string {
 func (*Stats) ProtoMessage() {}
 
 func (x *Stats) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[30]
+	mi := &file_messages_peer_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2582,7 +2949,7 @@ func (x *Stats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stats.ProtoReflect.Descriptor instead.
 func (*Stats) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{30}
+	return file_messages_peer_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Stats) GetTotal() int64 {
@@ -2680,7 +3047,7 @@ type AwaitRequest struct {
 
 func (x *AwaitRequest) Reset() {
 	*x = AwaitRequest{}
-	mi := &file_messages_peer_proto_msgTypes[31]
+	mi := &file_messages_peer_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2692,7 +3059,7 @@ func (x *AwaitRequest) String() string {
 func (*AwaitRequest) ProtoMessage() {}
 
 func (x *AwaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[31]
+	mi := &file_messages_peer_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2705,7 +3072,7 @@ func (x *AwaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRequest.ProtoReflect.Descriptor instead.
 func (*AwaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{31}
+	return file_messages_peer_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AwaitRequest) GetGroup() uint32 {
@@ -2731,7 +3098,7 @@ type AwaitResponse struct {
 
 func (x *AwaitResponse) Reset() {
 	*x = AwaitResponse{}
-	mi := &file_messages_peer_proto_msgTypes[32]
+	mi := &file_messages_peer_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2743,7 +3110,7 @@ func (x *AwaitResponse) String() string {
 func (*AwaitResponse) ProtoMessage() {}
 
 func (x *AwaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[32]
+	mi := &file_messages_peer_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2756,7 +3123,7 @@ func (x *AwaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitResponse.ProtoReflect.Descriptor instead.
 func (*AwaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{32}
+	return file_messages_peer_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AwaitResponse) GetCall() *Call {
@@ -2779,7 +3146,7 @@ type AwaitSomeRequest struct {
 
 func (x *AwaitSomeRequest) Reset() {
 	*x = AwaitSomeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[33]
+	mi := &file_messages_peer_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2791,7 +3158,7 @@ func (x *AwaitSomeRequest) String() string {
 func (*AwaitSomeRequest) ProtoMessage() {}
 
 func (x *AwaitSomeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[33]
+	mi := &file_messages_peer_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2804,7 +3171,7 @@ func (x *AwaitSomeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitSomeRequest.ProtoReflect.Descriptor instead.
 func (*AwaitSomeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{33}
+	return file_messages_peer_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AwaitSomeRequest) GetFirst() []byte {
@@ -2837,7 +3204,7 @@ type AwaitSomeResponse struct {
 
 func (x *AwaitSomeResponse) Reset() {
 	*x = AwaitSomeResponse{}
-	mi := &file_messages_peer_proto_msgTypes[34]
+	mi := &file_messages_peer_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +3216,7 @@ func (x *AwaitSomeResponse) String() string {
 func (*AwaitSomeResponse) ProtoMessage() {}
 
 func (x *AwaitSomeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[34]
+	mi := &file_messages_peer_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +3229,7 @@ func (x *AwaitSomeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitSomeResponse.ProtoReflect.Descriptor instead.
 func (*AwaitSomeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{34}
+	return file_messages_peer_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *AwaitSomeResponse) GetCalls() []*Call {
@@ -2887,7 +3254,7 @@ type ActorEnvelope struct {
 
 func (x *ActorEnvelope) Reset() {
 	*x = ActorEnvelope{}
-	mi := &file_messages_peer_proto_msgTypes[35]
+	mi := &file_messages_peer_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2899,7 +3266,7 @@ func (x *ActorEnvelope) String() string {
 func (*ActorEnvelope) ProtoMessage() {}
 
 func (x *ActorEnvelope) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[35]
+	mi := &file_messages_peer_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2912,7 +3279,7 @@ func (x *ActorEnvelope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorEnvelope.ProtoReflect.Descriptor instead.
 func (*ActorEnvelope) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{35}
+	return file_messages_peer_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ActorEnvelope) GetTarget() string {
@@ -2967,7 +3334,7 @@ type Starts struct {
 
 func (x *Starts) Reset() {
 	*x = Starts{}
-	mi := &file_messages_peer_proto_msgTypes[36]
+	mi := &file_messages_peer_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +3346,7 @@ func (x *Starts) String() string {
 func (*Starts) ProtoMessage() {}
 
 func (x *Starts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[36]
+	mi := &file_messages_peer_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +3359,7 @@ func (x *Starts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Starts.ProtoReflect.Descriptor instead.
 func (*Starts) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{36}
+	return file_messages_peer_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Starts) GetStarts() []*Start {
@@ -3018,7 +3385,7 @@ type KeepAlive struct {
 
 func (x *KeepAlive) Reset() {
 	*x = KeepAlive{}
-	mi := &file_messages_peer_proto_msgTypes[37]
+	mi := &file_messages_peer_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3397,7 @@ func (x *KeepAlive) String() string {
 func (*KeepAlive) ProtoMessage() {}
 
 func (x *KeepAlive) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[37]
+	mi := &file_messages_peer_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3410,7 @@ func (x *KeepAlive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAlive.ProtoReflect.Descriptor instead.
 func (*KeepAlive) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{37}
+	return file_messages_peer_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *KeepAlive) GetSession() string {
@@ -3113,7 +3480,7 @@ type KeepAliveAck struct {
 
 func (x *KeepAliveAck) Reset() {
 	*x = KeepAliveAck{}
-	mi := &file_messages_peer_proto_msgTypes[38]
+	mi := &file_messages_peer_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3125,7 +3492,7 @@ func (x *KeepAliveAck) String() string {
 func (*KeepAliveAck) ProtoMessage() {}
 
 func (x *KeepAliveAck) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[38]
+	mi := &file_messages_peer_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3138,7 +3505,7 @@ func (x *KeepAliveAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAliveAck.ProtoReflect.Descriptor instead.
 func (*KeepAliveAck) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{38}
+	return file_messages_peer_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *KeepAliveAck) GetSession() string {
@@ -3214,7 +3581,7 @@ type Held struct {
 
 func (x *Held) Reset() {
 	*x = Held{}
-	mi := &file_messages_peer_proto_msgTypes[39]
+	mi := &file_messages_peer_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3593,7 @@ func (x *Held) String() string {
 func (*Held) ProtoMessage() {}
 
 func (x *Held) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[39]
+	mi := &file_messages_peer_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3606,7 @@ func (x *Held) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Held.ProtoReflect.Descriptor instead.
 func (*Held) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{39}
+	return file_messages_peer_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Held) GetCall() []byte {
@@ -3267,7 +3634,7 @@ type SessionUnknown struct {
 
 func (x *SessionUnknown) Reset() {
 	*x = SessionUnknown{}
-	mi := &file_messages_peer_proto_msgTypes[40]
+	mi := &file_messages_peer_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3279,7 +3646,7 @@ func (x *SessionUnknown) String() string {
 func (*SessionUnknown) ProtoMessage() {}
 
 func (x *SessionUnknown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[40]
+	mi := &file_messages_peer_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3292,7 +3659,7 @@ func (x *SessionUnknown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionUnknown.ProtoReflect.Descriptor instead.
 func (*SessionUnknown) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{40}
+	return file_messages_peer_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SessionUnknown) GetSession() string {
@@ -3319,7 +3686,7 @@ type Panic struct {
 
 func (x *Panic) Reset() {
 	*x = Panic{}
-	mi := &file_messages_peer_proto_msgTypes[41]
+	mi := &file_messages_peer_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3331,7 +3698,7 @@ func (x *Panic) String() string {
 func (*Panic) ProtoMessage() {}
 
 func (x *Panic) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[41]
+	mi := &file_messages_peer_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3344,7 +3711,7 @@ func (x *Panic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Panic.ProtoReflect.Descriptor instead.
 func (*Panic) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{41}
+	return file_messages_peer_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Panic) GetReason() string {
@@ -3364,7 +3731,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_messages_peer_proto_msgTypes[42]
+	mi := &file_messages_peer_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3376,7 +3743,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[42]
+	mi := &file_messages_peer_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3389,7 +3756,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{42}
+	return file_messages_peer_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *CallRequest) GetEnqueue() *Enqueue {
@@ -3410,7 +3777,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_messages_peer_proto_msgTypes[43]
+	mi := &file_messages_peer_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3422,7 +3789,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[43]
+	mi := &file_messages_peer_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3435,7 +3802,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{43}
+	return file_messages_peer_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CallResponse) GetCall() *Call {
@@ -3470,7 +3837,7 @@ type ServersRequest struct {
 
 func (x *ServersRequest) Reset() {
 	*x = ServersRequest{}
-	mi := &file_messages_peer_proto_msgTypes[44]
+	mi := &file_messages_peer_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3482,7 +3849,7 @@ func (x *ServersRequest) String() string {
 func (*ServersRequest) ProtoMessage() {}
 
 func (x *ServersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[44]
+	mi := &file_messages_peer_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3495,7 +3862,7 @@ func (x *ServersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServersRequest.ProtoReflect.Descriptor instead.
 func (*ServersRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{44}
+	return file_messages_peer_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ServersRequest) GetGroup() uint32 {
@@ -3514,7 +3881,7 @@ type ServersResponse struct {
 
 func (x *ServersResponse) Reset() {
 	*x = ServersResponse{}
-	mi := &file_messages_peer_proto_msgTypes[45]
+	mi := &file_messages_peer_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3526,7 +3893,7 @@ func (x *ServersResponse) String() string {
 func (*ServersResponse) ProtoMessage() {}
 
 func (x *ServersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[45]
+	mi := &file_messages_peer_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3539,7 +3906,7 @@ func (x *ServersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServersResponse.ProtoReflect.Descriptor instead.
 func (*ServersResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{45}
+	return file_messages_peer_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ServersResponse) GetServers() []*Server {
@@ -3562,7 +3929,7 @@ type Server struct {
 
 func (x *Server) Reset() {
 	*x = Server{}
-	mi := &file_messages_peer_proto_msgTypes[46]
+	mi := &file_messages_peer_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3574,7 +3941,7 @@ func (x *Server) String() string {
 func (*Server) ProtoMessage() {}
 
 func (x *Server) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[46]
+	mi := &file_messages_peer_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3587,7 +3954,7 @@ func (x *Server) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Server.ProtoReflect.Descriptor instead.
 func (*Server) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{46}
+	return file_messages_peer_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Server) GetNode() string {
@@ -3631,7 +3998,7 @@ type Gossip struct {
 
 func (x *Gossip) Reset() {
 	*x = Gossip{}
-	mi := &file_messages_peer_proto_msgTypes[47]
+	mi := &file_messages_peer_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3643,7 +4010,7 @@ func (x *Gossip) String() string {
 func (*Gossip) ProtoMessage() {}
 
 func (x *Gossip) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[47]
+	mi := &file_messages_peer_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3656,7 +4023,7 @@ func (x *Gossip) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gossip.ProtoReflect.Descriptor instead.
 func (*Gossip) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{47}
+	return file_messages_peer_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Gossip) GetNode() *NodeInfo {
@@ -3697,7 +4064,7 @@ type PlacementsRequest struct {
 
 func (x *PlacementsRequest) Reset() {
 	*x = PlacementsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[48]
+	mi := &file_messages_peer_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3709,7 +4076,7 @@ func (x *PlacementsRequest) String() string {
 func (*PlacementsRequest) ProtoMessage() {}
 
 func (x *PlacementsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[48]
+	mi := &file_messages_peer_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3722,7 +4089,7 @@ func (x *PlacementsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementsRequest.ProtoReflect.Descriptor instead.
 func (*PlacementsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{48}
+	return file_messages_peer_proto_rawDescGZIP(), []int{51}
 }
 
 type PlacementsResponse struct {
@@ -3734,7 +4101,7 @@ type PlacementsResponse struct {
 
 func (x *PlacementsResponse) Reset() {
 	*x = PlacementsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[49]
+	mi := &file_messages_peer_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3746,7 +4113,7 @@ func (x *PlacementsResponse) String() string {
 func (*PlacementsResponse) ProtoMessage() {}
 
 func (x *PlacementsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[49]
+	mi := &file_messages_peer_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3759,7 +4126,7 @@ func (x *PlacementsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementsResponse.ProtoReflect.Descriptor instead.
 func (*PlacementsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{49}
+	return file_messages_peer_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PlacementsResponse) GetPlacements() []*GroupPlacement {
@@ -3779,7 +4146,7 @@ type HostedRequest struct {
 
 func (x *HostedRequest) Reset() {
 	*x = HostedRequest{}
-	mi := &file_messages_peer_proto_msgTypes[50]
+	mi := &file_messages_peer_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3791,7 +4158,7 @@ func (x *HostedRequest) String() string {
 func (*HostedRequest) ProtoMessage() {}
 
 func (x *HostedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[50]
+	mi := &file_messages_peer_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3804,7 +4171,7 @@ func (x *HostedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostedRequest.ProtoReflect.Descriptor instead.
 func (*HostedRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{50}
+	return file_messages_peer_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *HostedRequest) GetGroup() uint32 {
@@ -3825,7 +4192,7 @@ type HostedResponse struct {
 
 func (x *HostedResponse) Reset() {
 	*x = HostedResponse{}
-	mi := &file_messages_peer_proto_msgTypes[51]
+	mi := &file_messages_peer_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3837,7 +4204,7 @@ func (x *HostedResponse) String() string {
 func (*HostedResponse) ProtoMessage() {}
 
 func (x *HostedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[51]
+	mi := &file_messages_peer_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3850,7 +4217,7 @@ func (x *HostedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HostedResponse.ProtoReflect.Descriptor instead.
 func (*HostedResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{51}
+	return file_messages_peer_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *HostedResponse) GetOpen() bool {
@@ -3888,7 +4255,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_messages_peer_proto_msgTypes[52]
+	mi := &file_messages_peer_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3900,7 +4267,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[52]
+	mi := &file_messages_peer_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3913,7 +4280,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{52}
+	return file_messages_peer_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *DigestRequest) GetGroup() uint32 {
@@ -3947,7 +4314,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_messages_peer_proto_msgTypes[53]
+	mi := &file_messages_peer_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3959,7 +4326,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[53]
+	mi := &file_messages_peer_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3972,7 +4339,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{53}
+	return file_messages_peer_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *DigestResponse) GetKnown() bool {
@@ -3998,7 +4365,7 @@ type ExplainQuery struct {
 
 func (x *ExplainQuery) Reset() {
 	*x = ExplainQuery{}
-	mi := &file_messages_peer_proto_msgTypes[54]
+	mi := &file_messages_peer_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4010,7 +4377,7 @@ func (x *ExplainQuery) String() string {
 func (*ExplainQuery) ProtoMessage() {}
 
 func (x *ExplainQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[54]
+	mi := &file_messages_peer_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4023,7 +4390,7 @@ func (x *ExplainQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainQuery.ProtoReflect.Descriptor instead.
 func (*ExplainQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{54}
+	return file_messages_peer_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExplainQuery) GetId() []byte {
@@ -4043,7 +4410,7 @@ type LogsQuery struct {
 
 func (x *LogsQuery) Reset() {
 	*x = LogsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[55]
+	mi := &file_messages_peer_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4055,7 +4422,7 @@ func (x *LogsQuery) String() string {
 func (*LogsQuery) ProtoMessage() {}
 
 func (x *LogsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[55]
+	mi := &file_messages_peer_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4068,7 +4435,7 @@ func (x *LogsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsQuery.ProtoReflect.Descriptor instead.
 func (*LogsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{55}
+	return file_messages_peer_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LogsQuery) GetId() []byte {
@@ -4103,7 +4470,7 @@ type PollRequest struct {
 
 func (x *PollRequest) Reset() {
 	*x = PollRequest{}
-	mi := &file_messages_peer_proto_msgTypes[56]
+	mi := &file_messages_peer_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4115,7 +4482,7 @@ func (x *PollRequest) String() string {
 func (*PollRequest) ProtoMessage() {}
 
 func (x *PollRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[56]
+	mi := &file_messages_peer_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4128,7 +4495,7 @@ func (x *PollRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollRequest.ProtoReflect.Descriptor instead.
 func (*PollRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{56}
+	return file_messages_peer_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *PollRequest) GetGroup() uint32 {
@@ -4202,7 +4569,7 @@ type PollResponse struct {
 
 func (x *PollResponse) Reset() {
 	*x = PollResponse{}
-	mi := &file_messages_peer_proto_msgTypes[57]
+	mi := &file_messages_peer_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4214,7 +4581,7 @@ func (x *PollResponse) String() string {
 func (*PollResponse) ProtoMessage() {}
 
 func (x *PollResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[57]
+	mi := &file_messages_peer_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4227,7 +4594,7 @@ func (x *PollResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollResponse.ProtoReflect.Descriptor instead.
 func (*PollResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{57}
+	return file_messages_peer_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *PollResponse) GetEpoch() uint64 {
@@ -4282,7 +4649,7 @@ type SlotsQuery struct {
 
 func (x *SlotsQuery) Reset() {
 	*x = SlotsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[58]
+	mi := &file_messages_peer_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4294,7 +4661,7 @@ func (x *SlotsQuery) String() string {
 func (*SlotsQuery) ProtoMessage() {}
 
 func (x *SlotsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[58]
+	mi := &file_messages_peer_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4307,7 +4674,7 @@ func (x *SlotsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotsQuery.ProtoReflect.Descriptor instead.
 func (*SlotsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{58}
+	return file_messages_peer_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SlotsQuery) GetGrace() int64 {
@@ -4329,7 +4696,7 @@ type HistoryQuery struct {
 
 func (x *HistoryQuery) Reset() {
 	*x = HistoryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[59]
+	mi := &file_messages_peer_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4341,7 +4708,7 @@ func (x *HistoryQuery) String() string {
 func (*HistoryQuery) ProtoMessage() {}
 
 func (x *HistoryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[59]
+	mi := &file_messages_peer_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4354,7 +4721,7 @@ func (x *HistoryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryQuery.ProtoReflect.Descriptor instead.
 func (*HistoryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{59}
+	return file_messages_peer_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *HistoryQuery) GetSocket() string {
@@ -4392,7 +4759,7 @@ type MetricsQuery struct {
 
 func (x *MetricsQuery) Reset() {
 	*x = MetricsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[60]
+	mi := &file_messages_peer_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4404,7 +4771,7 @@ func (x *MetricsQuery) String() string {
 func (*MetricsQuery) ProtoMessage() {}
 
 func (x *MetricsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[60]
+	mi := &file_messages_peer_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4417,7 +4784,7 @@ func (x *MetricsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetricsQuery.ProtoReflect.Descriptor instead.
 func (*MetricsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{60}
+	return file_messages_peer_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *MetricsQuery) GetSockets() []string {
@@ -4466,7 +4833,7 @@ type StoredMetrics struct {
 
 func (x *StoredMetrics) Reset() {
 	*x = StoredMetrics{}
-	mi := &file_messages_peer_proto_msgTypes[61]
+	mi := &file_messages_peer_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4478,7 +4845,7 @@ func (x *StoredMetrics) String() string {
 func (*StoredMetrics) ProtoMessage() {}
 
 func (x *StoredMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[61]
+	mi := &file_messages_peer_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4491,7 +4858,7 @@ func (x *StoredMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredMetrics.ProtoReflect.Descriptor instead.
 func (*StoredMetrics) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{61}
+	return file_messages_peer_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *StoredMetrics) GetSeries() []*StoredSeries {
@@ -4526,7 +4893,7 @@ type StoredSeries struct {
 
 func (x *StoredSeries) Reset() {
 	*x = StoredSeries{}
-	mi := &file_messages_peer_proto_msgTypes[62]
+	mi := &file_messages_peer_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4538,7 +4905,7 @@ func (x *StoredSeries) String() string {
 func (*StoredSeries) ProtoMessage() {}
 
 func (x *StoredSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[62]
+	mi := &file_messages_peer_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4551,7 +4918,7 @@ func (x *StoredSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSeries.ProtoReflect.Descriptor instead.
 func (*StoredSeries) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{62}
+	return file_messages_peer_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StoredSeries) GetRows() []byte {
@@ -4587,7 +4954,7 @@ type BusiestQuery struct {
 
 func (x *BusiestQuery) Reset() {
 	*x = BusiestQuery{}
-	mi := &file_messages_peer_proto_msgTypes[63]
+	mi := &file_messages_peer_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4599,7 +4966,7 @@ func (x *BusiestQuery) String() string {
 func (*BusiestQuery) ProtoMessage() {}
 
 func (x *BusiestQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[63]
+	mi := &file_messages_peer_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4612,7 +4979,7 @@ func (x *BusiestQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BusiestQuery.ProtoReflect.Descriptor instead.
 func (*BusiestQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{63}
+	return file_messages_peer_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *BusiestQuery) GetSockets() []string {
@@ -4646,7 +5013,7 @@ type RankedSocket struct {
 
 func (x *RankedSocket) Reset() {
 	*x = RankedSocket{}
-	mi := &file_messages_peer_proto_msgTypes[64]
+	mi := &file_messages_peer_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4658,7 +5025,7 @@ func (x *RankedSocket) String() string {
 func (*RankedSocket) ProtoMessage() {}
 
 func (x *RankedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[64]
+	mi := &file_messages_peer_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4671,7 +5038,7 @@ func (x *RankedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RankedSocket.ProtoReflect.Descriptor instead.
 func (*RankedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{64}
+	return file_messages_peer_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RankedSocket) GetSocket() string {
@@ -4699,7 +5066,7 @@ type ActivityQuery struct {
 
 func (x *ActivityQuery) Reset() {
 	*x = ActivityQuery{}
-	mi := &file_messages_peer_proto_msgTypes[65]
+	mi := &file_messages_peer_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4711,7 +5078,7 @@ func (x *ActivityQuery) String() string {
 func (*ActivityQuery) ProtoMessage() {}
 
 func (x *ActivityQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[65]
+	mi := &file_messages_peer_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4724,7 +5091,7 @@ func (x *ActivityQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivityQuery.ProtoReflect.Descriptor instead.
 func (*ActivityQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{65}
+	return file_messages_peer_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ActivityQuery) GetSockets() []string {
@@ -4757,7 +5124,7 @@ type SocketActivity struct {
 
 func (x *SocketActivity) Reset() {
 	*x = SocketActivity{}
-	mi := &file_messages_peer_proto_msgTypes[66]
+	mi := &file_messages_peer_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4769,7 +5136,7 @@ func (x *SocketActivity) String() string {
 func (*SocketActivity) ProtoMessage() {}
 
 func (x *SocketActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[66]
+	mi := &file_messages_peer_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4782,7 +5149,7 @@ func (x *SocketActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketActivity.ProtoReflect.Descriptor instead.
 func (*SocketActivity) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{66}
+	return file_messages_peer_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SocketActivity) GetSocket() string {
@@ -4846,7 +5213,7 @@ type PrintedQuery struct {
 
 func (x *PrintedQuery) Reset() {
 	*x = PrintedQuery{}
-	mi := &file_messages_peer_proto_msgTypes[67]
+	mi := &file_messages_peer_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4858,7 +5225,7 @@ func (x *PrintedQuery) String() string {
 func (*PrintedQuery) ProtoMessage() {}
 
 func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[67]
+	mi := &file_messages_peer_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4871,7 +5238,7 @@ func (x *PrintedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedQuery.ProtoReflect.Descriptor instead.
 func (*PrintedQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{67}
+	return file_messages_peer_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PrintedQuery) GetCall() []byte {
@@ -4902,7 +5269,7 @@ type PrintedAnswer struct {
 
 func (x *PrintedAnswer) Reset() {
 	*x = PrintedAnswer{}
-	mi := &file_messages_peer_proto_msgTypes[68]
+	mi := &file_messages_peer_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4914,7 +5281,7 @@ func (x *PrintedAnswer) String() string {
 func (*PrintedAnswer) ProtoMessage() {}
 
 func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[68]
+	mi := &file_messages_peer_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4927,7 +5294,7 @@ func (x *PrintedAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrintedAnswer.ProtoReflect.Descriptor instead.
 func (*PrintedAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{68}
+	return file_messages_peer_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PrintedAnswer) GetKnown() bool {
@@ -4979,13 +5346,14 @@ type StagedManifest struct {
 	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`      // from Update.force
 	Manifest      *Manifest              `protobuf:"bytes,3,opt,name=manifest,proto3" json:"manifest,omitempty"` // set while it waits for its ReviewManifest
 	Refusal       string                 `protobuf:"bytes,4,opt,name=refusal,proto3" json:"refusal,omitempty"`   // why the review or the model rejected it
+	Held          *Manifest              `protobuf:"bytes,210,opt,name=held,proto3" json:"held,omitempty"`       // accepted, but waits for a canary or a lock
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StagedManifest) Reset() {
 	*x = StagedManifest{}
-	mi := &file_messages_peer_proto_msgTypes[69]
+	mi := &file_messages_peer_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4997,7 +5365,7 @@ func (x *StagedManifest) String() string {
 func (*StagedManifest) ProtoMessage() {}
 
 func (x *StagedManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[69]
+	mi := &file_messages_peer_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5010,7 +5378,7 @@ func (x *StagedManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedManifest.ProtoReflect.Descriptor instead.
 func (*StagedManifest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{69}
+	return file_messages_peer_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StagedManifest) GetRevision() uint64 {
@@ -5041,6 +5409,66 @@ func (x *StagedManifest) GetRefusal() string {
 	return ""
 }
 
+func (x *StagedManifest) GetHeld() *Manifest {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+// PreviousCode is the code that a processor served before its current code.
+type PreviousCode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          *Code                  `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`           // without credentials
+	Functions     []*Function            `protobuf:"bytes,2,rep,name=functions,proto3" json:"functions,omitempty"` // empty if the processor has manifests
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviousCode) Reset() {
+	*x = PreviousCode{}
+	mi := &file_messages_peer_proto_msgTypes[73]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviousCode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviousCode) ProtoMessage() {}
+
+func (x *PreviousCode) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[73]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviousCode.ProtoReflect.Descriptor instead.
+func (*PreviousCode) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{73}
+}
+
+func (x *PreviousCode) GetCode() *Code {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+func (x *PreviousCode) GetFunctions() []*Function {
+	if x != nil {
+		return x.Functions
+	}
+	return nil
+}
+
 // ActorsQuery requests one actor with its state and reminders, or a page of a class.
 type ActorsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5057,7 +5485,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[70]
+	mi := &file_messages_peer_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5069,7 +5497,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[70]
+	mi := &file_messages_peer_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5082,7 +5510,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{70}
+	return file_messages_peer_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -5144,7 +5572,7 @@ type PinsQuery struct {
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[71]
+	mi := &file_messages_peer_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5156,7 +5584,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[71]
+	mi := &file_messages_peer_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5169,10 +5597,55 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{71}
+	return file_messages_peer_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *PinsQuery) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+// CanaryQuery requests the outcomes of a processor's calls since its canary started.
+type CanaryQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CanaryQuery) Reset() {
+	*x = CanaryQuery{}
+	mi := &file_messages_peer_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CanaryQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CanaryQuery) ProtoMessage() {}
+
+func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
+func (*CanaryQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{76}
+}
+
+func (x *CanaryQuery) GetProcessor() string {
 	if x != nil {
 		return x.Processor
 	}
@@ -5191,7 +5664,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[72]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5203,7 +5676,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[72]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5216,7 +5689,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{72}
+	return file_messages_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -5252,7 +5725,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[73]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5264,7 +5737,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[73]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5277,7 +5750,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{73}
+	return file_messages_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -5305,7 +5778,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5317,7 +5790,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5330,7 +5803,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{74}
+	return file_messages_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -5359,7 +5832,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5371,7 +5844,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5384,7 +5857,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{75}
+	return file_messages_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -5425,7 +5898,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5437,7 +5910,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5450,7 +5923,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{76}
+	return file_messages_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -5526,7 +5999,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5538,7 +6011,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5551,7 +6024,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{77}
+	return file_messages_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -5579,7 +6052,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5591,7 +6064,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5604,7 +6077,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{78}
+	return file_messages_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -5649,7 +6122,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5661,7 +6134,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5674,7 +6147,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{79}
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -5814,7 +6287,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5826,7 +6299,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5839,7 +6312,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{80}
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -5874,7 +6347,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5886,7 +6359,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5899,7 +6372,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{81}
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -5935,7 +6408,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5947,7 +6420,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5960,7 +6433,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -6060,7 +6533,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6072,7 +6545,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6085,7 +6558,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+	return file_messages_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -6120,7 +6593,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6132,7 +6605,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6145,7 +6618,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -6173,7 +6646,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6185,7 +6658,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6198,7 +6671,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -6233,7 +6706,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6245,7 +6718,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6258,7 +6731,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -6281,13 +6754,14 @@ type AllowBlobsRequest struct {
 	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
 	Processor     string                 `protobuf:"bytes,2,opt,name=processor,proto3" json:"processor,omitempty"`
 	Urls          []string               `protobuf:"bytes,3,rep,name=urls,proto3" json:"urls,omitempty"`
+	Receipts      bool                   `protobuf:"varint,4,opt,name=receipts,proto3" json:"receipts,omitempty"` // respond with AllowBlobsResponse, instead of only its blobs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6299,7 +6773,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6312,7 +6786,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+	return file_messages_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -6336,22 +6810,258 @@ func (x *AllowBlobsRequest) GetUrls() []string {
 	return nil
 }
 
+func (x *AllowBlobsRequest) GetReceipts() bool {
+	if x != nil {
+		return x.Receipts
+	}
+	return false
+}
+
+type AllowBlobsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Blobs         []byte                 `protobuf:"bytes,1,opt,name=blobs,proto3" json:"blobs,omitempty"` // see PackBlobs in blob.go
+	Receipts      []byte                 `protobuf:"bytes,2,opt,name=receipts,proto3" json:"receipts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AllowBlobsResponse) Reset() {
+	*x = AllowBlobsResponse{}
+	mi := &file_messages_peer_proto_msgTypes[93]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AllowBlobsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AllowBlobsResponse) ProtoMessage() {}
+
+func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[93]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
+func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{93}
+}
+
+func (x *AllowBlobsResponse) GetBlobs() []byte {
+	if x != nil {
+		return x.Blobs
+	}
+	return nil
+}
+
+func (x *AllowBlobsResponse) GetReceipts() []byte {
+	if x != nil {
+		return x.Receipts
+	}
+	return nil
+}
+
+// CallClaim names the call for which a worker node transfers blobs or large values.
+type CallClaim struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Call  []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	// A receipt proves that the call may refer to a value, because the node has uploaded it or a
+	// server has checked the permission. See cluster/allowlist/receipts.go.
+	Receipts      []byte `protobuf:"bytes,2,opt,name=receipts,proto3" json:"receipts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CallClaim) Reset() {
+	*x = CallClaim{}
+	mi := &file_messages_peer_proto_msgTypes[94]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallClaim) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallClaim) ProtoMessage() {}
+
+func (x *CallClaim) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[94]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
+func (*CallClaim) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{94}
+}
+
+func (x *CallClaim) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *CallClaim) GetReceipts() []byte {
+	if x != nil {
+		return x.Receipts
+	}
+	return nil
+}
+
+// LeaseQuery asks whether a node is running a call, and whether the call refers to some values.
+type LeaseQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Blobs         []byte                 `protobuf:"bytes,3,opt,name=blobs,proto3" json:"blobs,omitempty"`   // see PackBlobs in blob.go
+	Values        [][]byte               `protobuf:"bytes,4,rep,name=values,proto3" json:"values,omitempty"` // hashes of large values
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaseQuery) Reset() {
+	*x = LeaseQuery{}
+	mi := &file_messages_peer_proto_msgTypes[95]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaseQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaseQuery) ProtoMessage() {}
+
+func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[95]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
+func (*LeaseQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{95}
+}
+
+func (x *LeaseQuery) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *LeaseQuery) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *LeaseQuery) GetBlobs() []byte {
+	if x != nil {
+		return x.Blobs
+	}
+	return nil
+}
+
+func (x *LeaseQuery) GetValues() [][]byte {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+type LeaseStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Held          bool                   `protobuf:"varint,1,opt,name=held,proto3" json:"held,omitempty"`
+	Refers        bool                   `protobuf:"varint,2,opt,name=refers,proto3" json:"refers,omitempty"` // to all blobs and values of the query
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaseStatus) Reset() {
+	*x = LeaseStatus{}
+	mi := &file_messages_peer_proto_msgTypes[96]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaseStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaseStatus) ProtoMessage() {}
+
+func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[96]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
+func (*LeaseStatus) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{96}
+}
+
+func (x *LeaseStatus) GetHeld() bool {
+	if x != nil {
+		return x.Held
+	}
+	return false
+}
+
+func (x *LeaseStatus) GetRefers() bool {
+	if x != nil {
+		return x.Refers
+	}
+	return false
+}
+
 var File_messages_peer_proto protoreflect.FileDescriptor
 
 const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
-	"\x13messages/peer.proto\x12\aflow.v1\x1a\x12messages/api.proto\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\"T\n" +
+	"\x13messages/peer.proto\x12\aflow.v1\x1a\x12messages/api.proto\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\x1a\x15messages/source.proto\"p\n" +
 	"\x0eProposeRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x18\n" +
-	"\acommand\x18\x03 \x01(\fR\acommand\"M\n" +
+	"\acommand\x18\x03 \x01(\fR\acommand\x12\x1a\n" +
+	"\breceipts\x18\x04 \x01(\fR\breceipts\"M\n" +
 	"\x0fProposeResponse\x12$\n" +
 	"\x05reply\x18\x01 \x01(\v2\x0e.flow.v1.ReplyR\x05reply\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\"(\n" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xe4\f\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xc6\x0f\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -6361,12 +7071,15 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05gates\x18\a \x01(\v2\x13.flow.v1.GatesQueryH\x00R\x05gates\x12.\n" +
 	"\x06chunks\x188 \x01(\v2\x14.flow.v1.ChunksQueryH\x00R\x06chunks\x127\n" +
 	"\tschedules\x18\x14 \x01(\v2\x17.flow.v1.SchedulesQueryH\x00R\tschedules\x12(\n" +
-	"\x04dead\x18\x15 \x01(\v2\x12.flow.v1.DeadQueryH\x00R\x04dead\x121\n" +
+	"\x04dead\x18\x15 \x01(\v2\x12.flow.v1.DeadQueryH\x00R\x04dead\x12G\n" +
+	"\x0fnamed_schedules\x18\x16 \x01(\v2\x1c.flow.v1.NamedSchedulesQueryH\x00R\x0enamedSchedules\x121\n" +
 	"\aexplain\x183 \x01(\v2\x15.flow.v1.ExplainQueryH\x00R\aexplain\x12(\n" +
 	"\x04logs\x184 \x01(\v2\x12.flow.v1.LogsQueryH\x00R\x04logs\x120\n" +
 	"\aredrive\x185 \x01(\v2\x14.flow.v1.RedriveDeadH\x00R\aredrive\x12(\n" +
 	"\x04find\x189 \x01(\v2\x12.flow.v1.FindQueryH\x00R\x04find\x12+\n" +
-	"\x05sinks\x18< \x01(\v2\x13.flow.v1.SinksQueryH\x00R\x05sinks\x121\n" +
+	"\x05sinks\x18< \x01(\v2\x13.flow.v1.SinksQueryH\x00R\x05sinks\x122\n" +
+	"\asources\x18\xb9\x01 \x01(\v2\x15.flow.v1.SourcesQueryH\x00R\asources\x125\n" +
+	"\bpressure\x18\xba\x01 \x01(\v2\x16.flow.v1.PressureQueryH\x00R\bpressure\x121\n" +
 	"\awaiting\x18= \x01(\v2\x15.flow.v1.WaitingQueryH\x00R\awaiting\x127\n" +
 	"\tstandings\x18> \x01(\v2\x17.flow.v1.StandingsQueryH\x00R\tstandings\x124\n" +
 	"\bworkflow\x18G \x01(\v2\x16.flow.v1.WorkflowQueryH\x00R\bworkflow\x12+\n" +
@@ -6385,9 +7098,13 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05blobs\x18\xdc\x01 \x01(\v2\x13.flow.v1.BlobsQueryH\x00R\x05blobs\x129\n" +
 	"\n" +
 	"call_blobs\x18\xdd\x01 \x01(\v2\x17.flow.v1.CallBlobsQueryH\x00R\tcallBlobs\x12B\n" +
-	"\rworkflow_pins\x18\xf0\x01 \x01(\v2\x1a.flow.v1.WorkflowPinsQueryH\x00R\fworkflowPins\x124\n" +
+	"\rworkflow_pins\x18\xf0\x01 \x01(\v2\x1a.flow.v1.WorkflowPinsQueryH\x00R\fworkflowPins\x128\n" +
+	"\trecording\x18\x84\x02 \x01(\v2\x17.flow.v1.RecordingQueryH\x00R\trecording\x12,\n" +
+	"\x05lease\x18\x9b\x02 \x01(\v2\x13.flow.v1.LeaseQueryH\x00R\x05lease\x12/\n" +
+	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryQueryH\x00R\x06canary\x124\n" +
 	"\x06demand\x18\xb5\x01 \x01(\v2\x19.flow.v1.GetDemandRequestH\x00R\x06demand\x12\x12\n" +
-	"\x04skip\x18\x06 \x01(\x03R\x04skipB\a\n" +
+	"\x04skip\x18\x06 \x01(\x03R\x04skip\x12\x13\n" +
+	"\x04step\x18\x8c\x01 \x01(\fR\x04stepB\a\n" +
 	"\x05query\"x\n" +
 	"\tFindQuery\x12-\n" +
 	"\x04list\x18\x01 \x01(\v2\x19.flow.v1.ListCallsRequestR\x04list\x12\x12\n" +
@@ -6468,7 +7185,11 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\fR\x04call\x12\x1c\n" +
 	"\tcollected\x18\x04 \x01(\bR\tcollected\x12\x16\n" +
-	"\x06failed\x18\x05 \x01(\bR\x06failed\"9\n" +
+	"\x06failed\x18\x05 \x01(\bR\x06failed\"[\n" +
+	"\x0eRecordingQuery\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1b\n" +
+	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\x12\x1c\n" +
+	"\tprocessor\x18\x03 \x01(\tR\tprocessor\"9\n" +
 	"\tCallQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
 	"\targuments\x18\x02 \x01(\bR\targuments\"$\n" +
@@ -6477,14 +7198,24 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\"$\n" +
 	"\n" +
 	"GatesQuery\x12\x16\n" +
-	"\x06socket\x18\x01 \x01(\tR\x06socket\"M\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\"a\n" +
 	"\vChunksQuery\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\rR\x05first\x12\x14\n" +
-	"\x05count\x18\x03 \x01(\rR\x05count\"\x1c\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\x12\x12\n" +
+	"\x04call\x18\x04 \x01(\fR\x04call\"\x1c\n" +
 	"\x06Chunks\x12\x12\n" +
 	"\x04data\x18\x01 \x03(\fR\x04data\"\x10\n" +
-	"\x0eSchedulesQuery\"\x9d\x01\n" +
+	"\x0eSchedulesQuery\"k\n" +
+	"\x13NamedSchedulesQuery\x12\x18\n" +
+	"\asockets\x18\x01 \x03(\tR\asockets\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
+	"\x04rows\x18\x03 \x01(\x05R\x04rows\x12\x12\n" +
+	"\x04from\x18\x04 \x01(\fR\x04from\"p\n" +
+	"\x0eNamedSchedules\x124\n" +
+	"\tschedules\x18\x01 \x03(\v2\x16.flow.v1.NamedScheduleR\tschedules\x12\x12\n" +
+	"\x04next\x18\x02 \x01(\fR\x04next\x12\x14\n" +
+	"\x05total\x18\x03 \x01(\x04R\x05total\"\x9d\x01\n" +
 	"\tDeadQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -6495,7 +7226,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xff\t\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xd9\f\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -6504,11 +7235,14 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04gate\x18\x05 \x01(\v2\r.flow.v1.GateR\x04gate\x12'\n" +
 	"\x06chunks\x188 \x01(\v2\x0f.flow.v1.ChunksR\x06chunks\x124\n" +
 	"\tschedules\x18\x14 \x03(\v2\x16.flow.v1.ScheduleStateR\tschedules\x12%\n" +
-	"\x04dead\x18\x15 \x01(\v2\x11.flow.v1.DeadPageR\x04dead\x126\n" +
+	"\x04dead\x18\x15 \x01(\v2\x11.flow.v1.DeadPageR\x04dead\x12@\n" +
+	"\x0fnamed_schedules\x18\x16 \x01(\v2\x17.flow.v1.NamedSchedulesR\x0enamedSchedules\x126\n" +
 	"\vexplanation\x183 \x01(\v2\x14.flow.v1.ExplanationR\vexplanation\x12'\n" +
 	"\x04logs\x184 \x03(\v2\x13.flow.v1.AttemptLogR\x04logs\x12,\n" +
 	"\bredriven\x185 \x01(\v2\x10.flow.v1.RepliesR\bredriven\x12+\n" +
-	"\x05sinks\x18< \x03(\v2\x15.flow.v1.SinkProgressR\x05sinks\x12\x18\n" +
+	"\x05sinks\x18< \x03(\v2\x15.flow.v1.SinkProgressR\x05sinks\x120\n" +
+	"\asources\x18\xb9\x01 \x03(\v2\x15.flow.v1.SourceReportR\asources\x12.\n" +
+	"\bpressure\x18\xba\x01 \x03(\v2\x11.flow.v1.PressureR\bpressure\x12\x18\n" +
 	"\awaiting\x18= \x03(\tR\awaiting\x12/\n" +
 	"\tstandings\x18> \x03(\v2\x11.flow.v1.StandingR\tstandings\x125\n" +
 	"\bworkflow\x18G \x01(\v2\x19.flow.v1.WorkflowStandingR\bworkflow\x12<\n" +
@@ -6524,8 +7258,12 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06demand\x18\xb5\x01 \x01(\v2\x15.flow.v1.DemandReportR\x06demand\x12+\n" +
 	"\x05blobs\x18\xdc\x01 \x01(\v2\x14.flow.v1.BlobRecordsR\x05blobs\x122\n" +
 	"\n" +
-	"call_blobs\x18\xdd\x01 \x01(\v2\x12.flow.v1.CallBlobsR\tcallBlobs\x12:\n" +
-	"\rworkflow_pins\x18\xf0\x01 \x03(\v2\x14.flow.v1.WorkflowPinR\fworkflowPins\"\xdd\x01\n" +
+	"call_blobs\x18\xdd\x01 \x01(\v2\x12.flow.v1.CallBlobsR\tcallBlobs\x121\n" +
+	"\trecording\x18\x84\x02 \x01(\v2\x12.flow.v1.RecordingR\trecording\x12$\n" +
+	"\rserving_since\x18\x85\x02 \x01(\x03R\fservingSince\x12:\n" +
+	"\rworkflow_pins\x18\xf0\x01 \x03(\v2\x14.flow.v1.WorkflowPinR\fworkflowPins\x12+\n" +
+	"\x05lease\x18\x9b\x02 \x01(\v2\x14.flow.v1.LeaseStatusR\x05lease\x12.\n" +
+	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\"\xdd\x01\n" +
 	"\bCallPage\x12#\n" +
 	"\x05calls\x18\x01 \x03(\v2\r.flow.v1.CallR\x05calls\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x03R\x05total\x12\x12\n" +
@@ -6709,12 +7447,16 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\adropped\x18\x03 \x01(\x04R\adropped\x12'\n" +
 	"\x05place\x18\x04 \x01(\v2\x11.flow.v1.LogPlaceR\x05place\x12\x12\n" +
 	"\x04over\x18\x05 \x01(\bR\x04over\x12-\n" +
-	"\bprogress\x18\x06 \x01(\v2\x11.flow.v1.ProgressR\bprogress\"\x8b\x01\n" +
+	"\bprogress\x18\x06 \x01(\v2\x11.flow.v1.ProgressR\bprogress\"\xb3\x01\n" +
 	"\x0eStagedManifest\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\x12-\n" +
 	"\bmanifest\x18\x03 \x01(\v2\x11.flow.v1.ManifestR\bmanifest\x12\x18\n" +
-	"\arefusal\x18\x04 \x01(\tR\arefusal\"\xd4\x01\n" +
+	"\arefusal\x18\x04 \x01(\tR\arefusal\x12&\n" +
+	"\x04held\x18\xd2\x01 \x01(\v2\x11.flow.v1.ManifestR\x04held\"b\n" +
+	"\fPreviousCode\x12!\n" +
+	"\x04code\x18\x01 \x01(\v2\r.flow.v1.CodeR\x04code\x12/\n" +
+	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\xd4\x01\n" +
 	"\vActorsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1e\n" +
@@ -6726,6 +7468,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\tactor_ids\x18\a \x03(\tR\bactorIdsB\v\n" +
 	"\t_actor_id\")\n" +
 	"\tPinsQuery\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"+\n" +
+	"\vCanaryQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"\\\n" +
 	"\x03Pin\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12!\n" +
@@ -6814,11 +7558,27 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\tprocessor\x18\x03 \x01(\tR\tprocessor\"S\n" +
 	"\x10HoldBlobsRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12)\n" +
-	"\x05blobs\x18\x02 \x03(\v2\x13.flow.v1.BlobRecordR\x05blobs\"Y\n" +
+	"\x05blobs\x18\x02 \x03(\v2\x13.flow.v1.BlobRecordR\x05blobs\"u\n" +
 	"\x11AllowBlobsRequest\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x1c\n" +
 	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x12\n" +
-	"\x04urls\x18\x03 \x03(\tR\x04urlsB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
+	"\x04urls\x18\x03 \x03(\tR\x04urls\x12\x1a\n" +
+	"\breceipts\x18\x04 \x01(\bR\breceipts\"F\n" +
+	"\x12AllowBlobsResponse\x12\x14\n" +
+	"\x05blobs\x18\x01 \x01(\fR\x05blobs\x12\x1a\n" +
+	"\breceipts\x18\x02 \x01(\fR\breceipts\";\n" +
+	"\tCallClaim\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x1a\n" +
+	"\breceipts\x18\x02 \x01(\fR\breceipts\"b\n" +
+	"\n" +
+	"LeaseQuery\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
+	"\x05blobs\x18\x03 \x01(\fR\x05blobs\x12\x16\n" +
+	"\x06values\x18\x04 \x03(\fR\x06values\"9\n" +
+	"\vLeaseStatus\x12\x12\n" +
+	"\x04held\x18\x01 \x01(\bR\x04held\x12\x16\n" +
+	"\x06refers\x18\x02 \x01(\bR\x06refersB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
 
 var (
 	file_messages_peer_proto_rawDescOnce sync.Once
@@ -6832,7 +7592,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -6854,221 +7614,254 @@ var file_messages_peer_proto_goTypes = []any{
 	(*MapCounts)(nil),               // 17: flow.v1.MapCounts
 	(*WorkflowStanding)(nil),        // 18: flow.v1.WorkflowStanding
 	(*KeptMember)(nil),              // 19: flow.v1.KeptMember
-	(*CallQuery)(nil),               // 20: flow.v1.CallQuery
-	(*StatsQuery)(nil),              // 21: flow.v1.StatsQuery
-	(*GatesQuery)(nil),              // 22: flow.v1.GatesQuery
-	(*ChunksQuery)(nil),             // 23: flow.v1.ChunksQuery
-	(*Chunks)(nil),                  // 24: flow.v1.Chunks
-	(*SchedulesQuery)(nil),          // 25: flow.v1.SchedulesQuery
-	(*DeadQuery)(nil),               // 26: flow.v1.DeadQuery
-	(*DeadPage)(nil),                // 27: flow.v1.DeadPage
-	(*QueryResponse)(nil),           // 28: flow.v1.QueryResponse
-	(*CallPage)(nil),                // 29: flow.v1.CallPage
-	(*Stats)(nil),                   // 30: flow.v1.Stats
-	(*AwaitRequest)(nil),            // 31: flow.v1.AwaitRequest
-	(*AwaitResponse)(nil),           // 32: flow.v1.AwaitResponse
-	(*AwaitSomeRequest)(nil),        // 33: flow.v1.AwaitSomeRequest
-	(*AwaitSomeResponse)(nil),       // 34: flow.v1.AwaitSomeResponse
-	(*ActorEnvelope)(nil),           // 35: flow.v1.ActorEnvelope
-	(*Starts)(nil),                  // 36: flow.v1.Starts
-	(*KeepAlive)(nil),               // 37: flow.v1.KeepAlive
-	(*KeepAliveAck)(nil),            // 38: flow.v1.KeepAliveAck
-	(*Held)(nil),                    // 39: flow.v1.Held
-	(*SessionUnknown)(nil),          // 40: flow.v1.SessionUnknown
-	(*Panic)(nil),                   // 41: flow.v1.Panic
-	(*CallRequest)(nil),             // 42: flow.v1.CallRequest
-	(*CallResponse)(nil),            // 43: flow.v1.CallResponse
-	(*ServersRequest)(nil),          // 44: flow.v1.ServersRequest
-	(*ServersResponse)(nil),         // 45: flow.v1.ServersResponse
-	(*Server)(nil),                  // 46: flow.v1.Server
-	(*Gossip)(nil),                  // 47: flow.v1.Gossip
-	(*PlacementsRequest)(nil),       // 48: flow.v1.PlacementsRequest
-	(*PlacementsResponse)(nil),      // 49: flow.v1.PlacementsResponse
-	(*HostedRequest)(nil),           // 50: flow.v1.HostedRequest
-	(*HostedResponse)(nil),          // 51: flow.v1.HostedResponse
-	(*DigestRequest)(nil),           // 52: flow.v1.DigestRequest
-	(*DigestResponse)(nil),          // 53: flow.v1.DigestResponse
-	(*ExplainQuery)(nil),            // 54: flow.v1.ExplainQuery
-	(*LogsQuery)(nil),               // 55: flow.v1.LogsQuery
-	(*PollRequest)(nil),             // 56: flow.v1.PollRequest
-	(*PollResponse)(nil),            // 57: flow.v1.PollResponse
-	(*SlotsQuery)(nil),              // 58: flow.v1.SlotsQuery
-	(*HistoryQuery)(nil),            // 59: flow.v1.HistoryQuery
-	(*MetricsQuery)(nil),            // 60: flow.v1.MetricsQuery
-	(*StoredMetrics)(nil),           // 61: flow.v1.StoredMetrics
-	(*StoredSeries)(nil),            // 62: flow.v1.StoredSeries
-	(*BusiestQuery)(nil),            // 63: flow.v1.BusiestQuery
-	(*RankedSocket)(nil),            // 64: flow.v1.RankedSocket
-	(*ActivityQuery)(nil),           // 65: flow.v1.ActivityQuery
-	(*SocketActivity)(nil),          // 66: flow.v1.SocketActivity
-	(*PrintedQuery)(nil),            // 67: flow.v1.PrintedQuery
-	(*PrintedAnswer)(nil),           // 68: flow.v1.PrintedAnswer
-	(*StagedManifest)(nil),          // 69: flow.v1.StagedManifest
-	(*ActorsQuery)(nil),             // 70: flow.v1.ActorsQuery
-	(*PinsQuery)(nil),               // 71: flow.v1.PinsQuery
-	(*Pin)(nil),                     // 72: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 73: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 74: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 75: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 76: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 77: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 78: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 79: flow.v1.WorkerView
-	(*WorkerAssignment)(nil),        // 80: flow.v1.WorkerAssignment
-	(*WorkerLeaveRequest)(nil),      // 81: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 82: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 83: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 84: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 85: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 86: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 87: flow.v1.AllowBlobsRequest
-	nil,                             // 88: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 89: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 90: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 91: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 92: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 93: flow.v1.RedriveDead
-	(*ListMailboxesRequest)(nil),    // 94: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 95: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 96: flow.v1.GetJournalRequest
-	(*GetDemandRequest)(nil),        // 97: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 98: flow.v1.Sight
-	(CallState)(0),                  // 99: flow.v1.CallState
-	(*Progress)(nil),                // 100: flow.v1.Progress
-	(*DeadLetter)(nil),              // 101: flow.v1.DeadLetter
-	(*Call)(nil),                    // 102: flow.v1.Call
-	(*Gate)(nil),                    // 103: flow.v1.Gate
-	(*ScheduleState)(nil),           // 104: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 105: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 106: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 107: flow.v1.Replies
-	(*SinkProgress)(nil),            // 108: flow.v1.SinkProgress
-	(*ListMailboxesResponse)(nil),   // 109: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 110: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 111: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 112: flow.v1.Journal
-	(*DemandReport)(nil),            // 113: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 114: flow.v1.BlobRecords
-	(*Start)(nil),                   // 115: flow.v1.Start
-	(*Enqueue)(nil),                 // 116: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 117: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 118: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 119: flow.v1.Notice
-	(*LogPlace)(nil),                // 120: flow.v1.LogPlace
-	(*Manifest)(nil),                // 121: flow.v1.Manifest
-	(*Code)(nil),                    // 122: flow.v1.Code
-	(*ErrorInfo)(nil),               // 123: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 124: flow.v1.Object
-	(*Repository)(nil),              // 125: flow.v1.Repository
-	(*SetUpload)(nil),               // 126: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 127: flow.v1.BlobRecord
+	(*RecordingQuery)(nil),          // 20: flow.v1.RecordingQuery
+	(*CallQuery)(nil),               // 21: flow.v1.CallQuery
+	(*StatsQuery)(nil),              // 22: flow.v1.StatsQuery
+	(*GatesQuery)(nil),              // 23: flow.v1.GatesQuery
+	(*ChunksQuery)(nil),             // 24: flow.v1.ChunksQuery
+	(*Chunks)(nil),                  // 25: flow.v1.Chunks
+	(*SchedulesQuery)(nil),          // 26: flow.v1.SchedulesQuery
+	(*NamedSchedulesQuery)(nil),     // 27: flow.v1.NamedSchedulesQuery
+	(*NamedSchedules)(nil),          // 28: flow.v1.NamedSchedules
+	(*DeadQuery)(nil),               // 29: flow.v1.DeadQuery
+	(*DeadPage)(nil),                // 30: flow.v1.DeadPage
+	(*QueryResponse)(nil),           // 31: flow.v1.QueryResponse
+	(*CallPage)(nil),                // 32: flow.v1.CallPage
+	(*Stats)(nil),                   // 33: flow.v1.Stats
+	(*AwaitRequest)(nil),            // 34: flow.v1.AwaitRequest
+	(*AwaitResponse)(nil),           // 35: flow.v1.AwaitResponse
+	(*AwaitSomeRequest)(nil),        // 36: flow.v1.AwaitSomeRequest
+	(*AwaitSomeResponse)(nil),       // 37: flow.v1.AwaitSomeResponse
+	(*ActorEnvelope)(nil),           // 38: flow.v1.ActorEnvelope
+	(*Starts)(nil),                  // 39: flow.v1.Starts
+	(*KeepAlive)(nil),               // 40: flow.v1.KeepAlive
+	(*KeepAliveAck)(nil),            // 41: flow.v1.KeepAliveAck
+	(*Held)(nil),                    // 42: flow.v1.Held
+	(*SessionUnknown)(nil),          // 43: flow.v1.SessionUnknown
+	(*Panic)(nil),                   // 44: flow.v1.Panic
+	(*CallRequest)(nil),             // 45: flow.v1.CallRequest
+	(*CallResponse)(nil),            // 46: flow.v1.CallResponse
+	(*ServersRequest)(nil),          // 47: flow.v1.ServersRequest
+	(*ServersResponse)(nil),         // 48: flow.v1.ServersResponse
+	(*Server)(nil),                  // 49: flow.v1.Server
+	(*Gossip)(nil),                  // 50: flow.v1.Gossip
+	(*PlacementsRequest)(nil),       // 51: flow.v1.PlacementsRequest
+	(*PlacementsResponse)(nil),      // 52: flow.v1.PlacementsResponse
+	(*HostedRequest)(nil),           // 53: flow.v1.HostedRequest
+	(*HostedResponse)(nil),          // 54: flow.v1.HostedResponse
+	(*DigestRequest)(nil),           // 55: flow.v1.DigestRequest
+	(*DigestResponse)(nil),          // 56: flow.v1.DigestResponse
+	(*ExplainQuery)(nil),            // 57: flow.v1.ExplainQuery
+	(*LogsQuery)(nil),               // 58: flow.v1.LogsQuery
+	(*PollRequest)(nil),             // 59: flow.v1.PollRequest
+	(*PollResponse)(nil),            // 60: flow.v1.PollResponse
+	(*SlotsQuery)(nil),              // 61: flow.v1.SlotsQuery
+	(*HistoryQuery)(nil),            // 62: flow.v1.HistoryQuery
+	(*MetricsQuery)(nil),            // 63: flow.v1.MetricsQuery
+	(*StoredMetrics)(nil),           // 64: flow.v1.StoredMetrics
+	(*StoredSeries)(nil),            // 65: flow.v1.StoredSeries
+	(*BusiestQuery)(nil),            // 66: flow.v1.BusiestQuery
+	(*RankedSocket)(nil),            // 67: flow.v1.RankedSocket
+	(*ActivityQuery)(nil),           // 68: flow.v1.ActivityQuery
+	(*SocketActivity)(nil),          // 69: flow.v1.SocketActivity
+	(*PrintedQuery)(nil),            // 70: flow.v1.PrintedQuery
+	(*PrintedAnswer)(nil),           // 71: flow.v1.PrintedAnswer
+	(*StagedManifest)(nil),          // 72: flow.v1.StagedManifest
+	(*PreviousCode)(nil),            // 73: flow.v1.PreviousCode
+	(*ActorsQuery)(nil),             // 74: flow.v1.ActorsQuery
+	(*PinsQuery)(nil),               // 75: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 76: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 77: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 78: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 79: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 80: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 81: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 82: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 83: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 84: flow.v1.WorkerView
+	(*WorkerAssignment)(nil),        // 85: flow.v1.WorkerAssignment
+	(*WorkerLeaveRequest)(nil),      // 86: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 87: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 88: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 89: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 90: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 91: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 92: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 93: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 94: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 95: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 96: flow.v1.LeaseStatus
+	nil,                             // 97: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 98: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 99: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 100: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 101: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 102: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 103: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 104: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 105: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 106: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 107: flow.v1.GetJournalRequest
+	(*GetDemandRequest)(nil),        // 108: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 109: flow.v1.Sight
+	(CallState)(0),                  // 110: flow.v1.CallState
+	(*Progress)(nil),                // 111: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 112: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 113: flow.v1.DeadLetter
+	(*Call)(nil),                    // 114: flow.v1.Call
+	(*Gate)(nil),                    // 115: flow.v1.Gate
+	(*ScheduleState)(nil),           // 116: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 117: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 118: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 119: flow.v1.Replies
+	(*SinkProgress)(nil),            // 120: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 121: flow.v1.SourceReport
+	(*Pressure)(nil),                // 122: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 123: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 124: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 125: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 126: flow.v1.Journal
+	(*DemandReport)(nil),            // 127: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 128: flow.v1.BlobRecords
+	(*Recording)(nil),               // 129: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 130: flow.v1.CanaryCounts
+	(*Start)(nil),                   // 131: flow.v1.Start
+	(*Enqueue)(nil),                 // 132: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 133: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 134: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 135: flow.v1.Notice
+	(*LogPlace)(nil),                // 136: flow.v1.LogPlace
+	(*Manifest)(nil),                // 137: flow.v1.Manifest
+	(*Code)(nil),                    // 138: flow.v1.Code
+	(*Function)(nil),                // 139: flow.v1.Function
+	(*ErrorInfo)(nil),               // 140: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 141: flow.v1.Object
+	(*Repository)(nil),              // 142: flow.v1.Repository
+	(*SetUpload)(nil),               // 143: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 144: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	91,  // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
-	20,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	92,  // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
-	21,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
-	22,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
-	23,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
-	25,  // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
-	26,  // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
-	54,  // 8: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
-	55,  // 9: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	93,  // 10: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
-	5,   // 11: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
-	6,   // 12: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	7,   // 13: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
-	10,  // 14: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
-	12,  // 15: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
-	13,  // 16: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
-	14,  // 17: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
-	15,  // 18: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	94,  // 19: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	70,  // 20: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	95,  // 21: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	96,  // 22: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	71,  // 23: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	60,  // 24: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	63,  // 25: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	65,  // 26: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
-	8,   // 27: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	83,  // 28: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	84,  // 29: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	73,  // 30: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	97,  // 31: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	92,  // 32: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	98,  // 33: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	88,  // 34: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	89,  // 35: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	99,  // 36: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	100, // 37: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	90,  // 38: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	19,  // 39: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	16,  // 40: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	101, // 41: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	102, // 42: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	29,  // 43: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	30,  // 44: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	103, // 45: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	24,  // 46: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	104, // 47: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	27,  // 48: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	105, // 49: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	106, // 50: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	107, // 51: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	108, // 52: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	11,  // 53: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	18,  // 54: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	109, // 55: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	110, // 56: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	111, // 57: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	112, // 58: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	72,  // 59: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	61,  // 60: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	64,  // 61: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	66,  // 62: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	9,   // 63: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	113, // 64: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	114, // 65: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	85,  // 66: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	74,  // 67: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	102, // 68: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	102, // 69: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	102, // 70: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	115, // 71: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	39,  // 72: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	39,  // 73: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	116, // 74: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	102, // 75: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	46,  // 76: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	117, // 77: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	118, // 78: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	119, // 79: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	62,  // 80: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	120, // 81: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	120, // 82: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	100, // 83: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	121, // 84: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	122, // 85: flow.v1.Pin.code:type_name -> flow.v1.Code
-	123, // 86: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	77,  // 87: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	77,  // 88: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	118, // 89: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	124, // 90: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	125, // 91: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	80,  // 92: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	124, // 93: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	124, // 94: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	124, // 95: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	124, // 96: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	126, // 97: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	127, // 98: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 99: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	100, // [100:100] is the sub-list for method output_type
-	100, // [100:100] is the sub-list for method input_type
-	100, // [100:100] is the sub-list for extension type_name
-	100, // [100:100] is the sub-list for extension extendee
-	0,   // [0:100] is the sub-list for field type_name
+	100, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
+	101, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
+	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
+	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
+	26,  // 6: flow.v1.QueryRequest.schedules:type_name -> flow.v1.SchedulesQuery
+	29,  // 7: flow.v1.QueryRequest.dead:type_name -> flow.v1.DeadQuery
+	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
+	57,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
+	58,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
+	102, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
+	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
+	103, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	104, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
+	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
+	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
+	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
+	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
+	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
+	105, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	74,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	106, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	107, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	75,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	63,  // 27: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
+	66,  // 28: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	68,  // 29: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	8,   // 30: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
+	88,  // 31: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	89,  // 32: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	78,  // 33: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	20,  // 34: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
+	95,  // 35: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	76,  // 36: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	108, // 37: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	101, // 38: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	109, // 39: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	97,  // 40: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	98,  // 41: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	110, // 42: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	111, // 43: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	99,  // 44: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	19,  // 45: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	16,  // 46: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	112, // 47: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	113, // 48: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	114, // 49: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	32,  // 50: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	33,  // 51: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	115, // 52: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	25,  // 53: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	116, // 54: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	30,  // 55: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	28,  // 56: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	117, // 57: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	118, // 58: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	119, // 59: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	120, // 60: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	121, // 61: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	122, // 62: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	11,  // 63: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	18,  // 64: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	123, // 65: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	124, // 66: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	125, // 67: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	126, // 68: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	77,  // 69: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	64,  // 70: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	67,  // 71: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	69,  // 72: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	9,   // 73: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	127, // 74: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	128, // 75: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	90,  // 76: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	129, // 77: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	79,  // 78: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	96,  // 79: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	130, // 80: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	114, // 81: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	114, // 82: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	114, // 83: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	131, // 84: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	42,  // 85: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	42,  // 86: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	132, // 87: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	114, // 88: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	49,  // 89: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	133, // 90: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	134, // 91: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	135, // 92: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	65,  // 93: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	136, // 94: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	136, // 95: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	111, // 96: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	137, // 97: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	137, // 98: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	138, // 99: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	139, // 100: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	138, // 101: flow.v1.Pin.code:type_name -> flow.v1.Code
+	140, // 102: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	82,  // 103: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	82,  // 104: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	134, // 105: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	141, // 106: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	142, // 107: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	85,  // 108: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	141, // 109: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	141, // 110: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	141, // 111: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	141, // 112: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	143, // 113: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	144, // 114: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 115: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	116, // [116:116] is the sub-list for method output_type
+	116, // [116:116] is the sub-list for method input_type
+	116, // [116:116] is the sub-list for extension type_name
+	116, // [116:116] is the sub-list for extension extendee
+	0,   // [0:116] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -7079,6 +7872,7 @@ func file_messages_peer_proto_init() {
 	file_messages_api_proto_init()
 	file_messages_commands_proto_init()
 	file_messages_model_proto_init()
+	file_messages_source_proto_init()
 	file_messages_peer_proto_msgTypes[4].OneofWrappers = []any{
 		(*QueryRequest_Call)(nil),
 		(*QueryRequest_List)(nil),
@@ -7087,11 +7881,14 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Chunks)(nil),
 		(*QueryRequest_Schedules)(nil),
 		(*QueryRequest_Dead)(nil),
+		(*QueryRequest_NamedSchedules)(nil),
 		(*QueryRequest_Explain)(nil),
 		(*QueryRequest_Logs)(nil),
 		(*QueryRequest_Redrive)(nil),
 		(*QueryRequest_Find)(nil),
 		(*QueryRequest_Sinks)(nil),
+		(*QueryRequest_Sources)(nil),
+		(*QueryRequest_Pressure)(nil),
 		(*QueryRequest_Waiting)(nil),
 		(*QueryRequest_Standings)(nil),
 		(*QueryRequest_Workflow)(nil),
@@ -7110,12 +7907,15 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Blobs)(nil),
 		(*QueryRequest_CallBlobs)(nil),
 		(*QueryRequest_WorkflowPins)(nil),
+		(*QueryRequest_Recording)(nil),
+		(*QueryRequest_Lease)(nil),
+		(*QueryRequest_Canary)(nil),
 		(*QueryRequest_Demand)(nil),
 	}
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[52].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[70].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[82].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[55].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[74].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[87].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -7127,7 +7927,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   91,
+			NumMessages:   100,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

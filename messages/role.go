@@ -45,3 +45,7 @@ func JoinTokenFingerprint(token string) []byte {
 
 // IsWorkerNode reports whether the object is a node with the role worker.
 func (o *Object) IsWorkerNode() bool { return o.GetNode().GetRole() == RoleWorker }
+
+// TunnelAddress is the peer address of a worker node that joined by URL. Such a node accepts no
+// connections, so servers reach it over the connections that it opens.
+const TunnelAddress = "tunnel"

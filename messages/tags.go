@@ -14,6 +14,13 @@ const (
 	MaxTag  = 128 // bytes of KEY=VALUE
 )
 
+// DraftTag marks a call whose sender is trying out unfinished work, and watches the outcome. The call
+// runs as usual, but never becomes a dead letter, and is left out of metrics and alerts.
+const DraftTag = "flow.draft=true"
+
+// IsDraft reports whether a call has DraftTag.
+func (c *Call) IsDraft() bool { return slices.Contains(c.GetTags(), DraftTag) }
+
 // SortedTags validates tags of the form KEY=VALUE, and returns them sorted and without duplicates.
 func SortedTags(op, subject string, tags []string) ([]string, *Error) {
 	if len(tags) == 0 {

@@ -22,7 +22,7 @@ func (c *Call) Weight() int {
 		event   = 4 * field
 	)
 	n := numbers + len(c.Socket) + len(c.Name) + len(c.Owner) + len(c.Waiting) + len(c.Session) + len(c.Slot) + len(c.Commit) + len(c.Node) +
-		len(c.Plug) + len(c.RoutingKey) + len(c.Content) + len(c.Result) + len(c.Artifacts) + len(c.Log) + len(c.Output) +
+		len(c.Plug) + len(c.RoutingKey) + len(c.Content) + len(c.Result) + len(c.Artifacts) + len(c.SeenState) + len(c.Log) + len(c.Output) +
 		len(c.Error.GetType()) + len(c.Error.GetMessage()) + len(c.Error.GetTraceback()) + len(c.Error.GetPath()) + len(c.Error.GetCall()) + len(c.GetStep().GetPath()) +
 		c.Arguments.Inline() + field*(len(c.Arguments.GetPositional())+3*len(c.Arguments.GetNamed())) +
 		(len(CallID{})+field)*(len(c.Parents)+len(c.Arrivals)) + len(c.Workflow) + len(c.Again) + len(c.Trace)
@@ -41,12 +41,15 @@ func (c *Call) Weight() int {
 	if c.Held != 0 || c.NotBefore != 0 || c.Kind != 0 || c.Scope != 0 || c.Items != 0 {
 		n += 128 // the numbers of delayed, keyed and durable calls
 	}
-	n += len(c.MailboxKey) + len(c.Leader) + len(c.Stalled) + len(c.GetStep().GetCommit())
+	n += len(c.MailboxKey) + len(c.Leader) + len(c.Asked) + len(c.Stalled) + len(c.GetStep().GetCommit())
 	for _, tag := range c.Tags {
 		n += field + len(tag)
 	}
 	if code := c.GetStep().GetInherited(); code != nil {
 		n += field + proto.Size(code)
+	}
+	if closure := c.GetStep().GetClosure(); closure != nil {
+		n += field + proto.Size(closure)
 	}
 	for _, key := range c.GetStep().GetHolds() {
 		n += field + len(key)

@@ -773,7 +773,9 @@ type FormerCode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Until         uint64                 `protobuf:"varint,1,opt,name=until,proto3" json:"until,omitempty"` // workflows that were sent as of an earlier index run it
 	Code          *Code                  `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
-	Since         uint64                 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"` // of an archived version: the until of the version before it
+	Since         uint64                 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`         // of an archived version: the until of the version before it
+	Replaced      int64                  `protobuf:"varint,260,opt,name=replaced,proto3" json:"replaced,omitempty"` // when it stopped serving, in microseconds; from LevelRecordings on
+	Canary        *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`      // the canary that ran at the same time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -827,6 +829,20 @@ func (x *FormerCode) GetSince() uint64 {
 		return x.Since
 	}
 	return 0
+}
+
+func (x *FormerCode) GetReplaced() int64 {
+	if x != nil {
+		return x.Replaced
+	}
+	return 0
+}
+
+func (x *FormerCode) GetCanary() *CanaryRoute {
+	if x != nil {
+		return x.Canary
+	}
+	return nil
 }
 
 var File_messages_workflow_proto protoreflect.FileDescriptor
@@ -900,12 +916,14 @@ const file_messages_workflow_proto_rawDesc = "" +
 	"\vFormerCodes\x12)\n" +
 	"\x05codes\x18\x01 \x03(\v2\x13.flow.v1.FormerCodeR\x05codes\x12\x1c\n" +
 	"\tforgotten\x18\x02 \x01(\x04R\tforgotten\x12\x16\n" +
-	"\x06pinned\x18\x03 \x03(\x04R\x06pinned\"[\n" +
+	"\x06pinned\x18\x03 \x03(\x04R\x06pinned\"\xa7\x01\n" +
 	"\n" +
 	"FormerCode\x12\x14\n" +
 	"\x05until\x18\x01 \x01(\x04R\x05until\x12!\n" +
 	"\x04code\x18\x02 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
-	"\x05since\x18\x03 \x01(\x04R\x05sinceB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
+	"\x05since\x18\x03 \x01(\x04R\x05since\x12\x1b\n" +
+	"\breplaced\x18\x84\x02 \x01(\x03R\breplaced\x12-\n" +
+	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryRouteR\x06canaryB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
 
 var (
 	file_messages_workflow_proto_rawDescOnce sync.Once
@@ -933,6 +951,7 @@ var file_messages_workflow_proto_goTypes = []any{
 	(*Part)(nil),          // 9: flow.v1.Part
 	(*Rerun)(nil),         // 10: flow.v1.Rerun
 	(*Code)(nil),          // 11: flow.v1.Code
+	(*CanaryRoute)(nil),   // 12: flow.v1.CanaryRoute
 }
 var file_messages_workflow_proto_depIdxs = []int32{
 	9,  // 0: flow.v1.Parts.parts:type_name -> flow.v1.Part
@@ -942,11 +961,12 @@ var file_messages_workflow_proto_depIdxs = []int32{
 	4,  // 4: flow.v1.OpenList.outcomes:type_name -> flow.v1.Outcomes
 	8,  // 5: flow.v1.FormerCodes.codes:type_name -> flow.v1.FormerCode
 	11, // 6: flow.v1.FormerCode.code:type_name -> flow.v1.Code
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	12, // 7: flow.v1.FormerCode.canary:type_name -> flow.v1.CanaryRoute
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_messages_workflow_proto_init() }

@@ -3,7 +3,7 @@ package raftstore_test
 import (
 	"strconv"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"github.com/elasticcode/flow/raftstore"
 )
@@ -66,26 +66,26 @@ func TestKeepAppliedCoversEarlierEntries(t *testing.T) {
 }
 
 func TestReplicaDoesNotRestoreUncommittedEntries(t *testing.T) {
-	// The lease keeps the isolated leader in office until it has appended the entry.
-	network, nodes := trio(t, func(n *node) {
-		n.config.Heartbeat, n.config.Election, n.config.Lease = 3*time.Second, 3*time.Second, 3*time.Second
+	synctest.Test(t, func(t *testing.T) {
+		// In the bubble, the isolated leader's lease cannot expire before it has appended the entry.
+		network, nodes := trio(t, nil)
+		nodes[0].must("add x 1")
+		pollVoters(t, nodes...)
+		l := leader(t, nodes...)
+		if err := l.group.KeepApplied(); err != nil {
+			t.Fatal(err)
+		}
+		network.isolate(l.id, true)
+		last := l.group.LastIndex()
+		if _, _, err := l.group.Propose(patience(t), command("add x 1")); err == nil {
+			t.Fatal("a leader committed an entry without a quorum")
+		}
+		restartAlone(l)
+		if l.group.LastIndex() == last {
+			t.Fatal("the log does not have the uncommitted entry")
+		}
+		if got := l.get("x"); got != "1" {
+			t.Errorf("x is %q, but only one addition was committed", got)
+		}
 	})
-	nodes[0].must("add x 1")
-	pollVoters(t, nodes...)
-	l := leader(t, nodes...)
-	if err := l.group.KeepApplied(); err != nil {
-		t.Fatal(err)
-	}
-	network.isolate(l.id, true)
-	last := l.group.LastIndex()
-	if _, _, err := l.group.Propose(patience(t), command("add x 1")); err == nil {
-		t.Fatal("a leader committed an entry without a quorum")
-	}
-	restartAlone(l)
-	if l.group.LastIndex() == last {
-		t.Fatal("the log does not have the uncommitted entry")
-	}
-	if got := l.get("x"); got != "1" {
-		t.Errorf("x is %q, but only one addition was committed", got)
-	}
 }

@@ -53,6 +53,7 @@ type Group struct {
 	dir         string
 	store       *Store
 	logger      *slog.Logger
+	logless     bool // an offline replica, whose state can be ahead of its empty log
 
 	guard     *guard
 	state     *state

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/elasticcode/flow/internal/kv"
@@ -106,19 +107,19 @@ func TestOutcomeIsUnknownWhenLeadershipIsLost(t *testing.T) {
 }
 
 func TestLeadershipIsHandedOverOnClose(t *testing.T) {
-	_, nodes := trio(t, func(n *node) {
-		n.config.Heartbeat, n.config.Election, n.config.Lease = time.Minute, time.Minute, time.Minute
-		if n.id == "a" { // it must elect itself once
-			n.config.Heartbeat, n.config.Election, n.config.Lease = 100*time.Millisecond, 100*time.Millisecond, 100*time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		_, nodes := trio(t, slowly)
+		nodes[0].must("add x 1")
+		eventually(t, "b and c are heard", func() bool {
+			return nodes[0].group.CaughtUp("b", 1) && nodes[0].group.CaughtUp("c", 1)
+		})
+		began := time.Now()
+		nodes[0].stop()
+		leader(t, nodes[1], nodes[2]).must("add x 1")
+		if took := time.Since(began); took > 20*time.Second { // their election timeout is a minute
+			t.Errorf("the transfer took %v", took)
 		}
 	})
-	nodes[0].must("add x 1")
-	eventually(t, "b and c are heard", func() bool {
-		return nodes[0].group.CaughtUp("b", 1) && nodes[0].group.CaughtUp("c", 1)
-	})
-	nodes[0].stop()
-	// By their own clocks the others would not ask for a vote within a minute.
-	leader(t, nodes[1], nodes[2]).must("add x 1")
 }
 
 func TestTransferLeadership(t *testing.T) {

@@ -42,6 +42,18 @@ func (s *Store) Blank(id messages.GroupID, incarnation uint64, m Machine) (*Offl
 // log may be uncommitted.
 func (s *Store) Remains(r Replica) (*Offline, error) { return s.offline(r.ID, r.Incarnation, nil) }
 
+// Reopen opens a replica that Install created. It has at least the state of the last Save.
+func (s *Store) Reopen(id messages.GroupID, incarnation uint64, m Machine) (*Offline, error) {
+	return s.openOffline(&Group{id: id, incarnation: incarnation, logless: true}, m)
+}
+
+// Save makes the applied entries durable.
+func (o *Offline) Save() error {
+	o.group.state.changing.Lock()
+	defer o.group.state.changing.Unlock()
+	return o.group.state.flush()
+}
+
 // Copy returns a view of the current state.
 func (o *Offline) Copy() (*Copy, error) { return o.group.Copy() }
 
@@ -103,7 +115,11 @@ func (o *Offline) loggedMembers() (c raft.Configuration, ok bool) {
 }
 
 func (s *Store) offline(id messages.GroupID, incarnation uint64, m Machine) (*Offline, error) {
-	g := &Group{id: id, incarnation: incarnation, store: s, logger: s.parts.Logger.With("group", id.Name()), anew: make(chan struct{}, 1), failed: make(chan struct{})}
+	return s.openOffline(&Group{id: id, incarnation: incarnation}, m)
+}
+
+func (s *Store) openOffline(g *Group, m Machine) (*Offline, error) {
+	g.store, g.logger, g.anew, g.failed = s, s.parts.Logger.With("group", g.id.Name()), make(chan struct{}, 1), make(chan struct{})
 	if err := g.openStores(); err != nil {
 		return nil, err
 	}

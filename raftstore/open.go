@@ -120,7 +120,7 @@ func (g *Group) openState(m Machine) error {
 	if err != nil {
 		return err
 	}
-	if at.applied > max(last, mark.index) {
+	if at.applied > max(last, mark.index) && !g.logless {
 		return fmt.Errorf("corrupt data: log entries are missing: this node has applied entry %d, but its Raft log ends at entry %d: %w", at.applied, max(last, mark.index), ErrLostState)
 	}
 	floor, err := openFloor(g.guard.stable)

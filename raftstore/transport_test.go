@@ -61,7 +61,7 @@ func TestReplicationWaitsUntilTheFollowerIsHeard(t *testing.T) {
 		c.wake()
 		select {
 		case <-returned:
-		case <-time.After(5 * time.Second):
+		case <-time.After(maxSilence / 2):
 			t.Fatal("it waits on")
 		}
 	}
@@ -103,7 +103,7 @@ func TestPipelineEndsWithAnAnswerThatSaysNo(t *testing.T) {
 			if err == nil {
 				t.Error("a request was sent after the end")
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatal("it waits on")
 		}
 		go func() {
@@ -157,7 +157,7 @@ func TestPipelineSaysWhatIsNew(t *testing.T) {
 		}
 		select {
 		case <-done:
-		case <-time.After(5 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatal("it waits on")
 		}
 		var got uint64
@@ -216,7 +216,7 @@ func TestPipelineTakesAlongWhatIsBeingWritten(t *testing.T) {
 			if !slices.Equal(got, want) || r.LeaderCommitIndex != 4 {
 				t.Errorf("sent %d with commit %d, want %d", got, r.LeaderCommitIndex, want)
 			}
-		case <-time.After(5 * time.Second):
+		case <-time.After(time.Minute):
 			t.Fatal("nothing is sent")
 		}
 	}

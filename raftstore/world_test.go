@@ -24,7 +24,7 @@ import (
 )
 
 // limit is how long a test waits for what must come.
-const limit = 20 * time.Second
+const limit = 3 * time.Minute
 
 // eventually waits for a condition.
 func eventually(t testing.TB, what string, cond func() bool) {

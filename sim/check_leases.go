@@ -95,7 +95,14 @@ func (l *ledger) wrong(promise, format string, args ...any) {
 func (l *ledger) command(m proto.Message, reply *messages.Reply) {
 	if d, ok := m.(*messages.Deliver); ok {
 		for _, inner := range unpack(d) {
-			l.configure(inner)
+			switch inner.(type) {
+			case *messages.Answer, *messages.Ask: // the checkers ignore a repeated one
+				if reply.GetError().GetOp() != "deliver" {
+					l.emit(inner)
+				}
+			default:
+				l.configure(inner)
+			}
 		}
 		return
 	}
@@ -123,7 +130,7 @@ func (l *ledger) command(m proto.Message, reply *messages.Reply) {
 		}
 	case *messages.AppendItems:
 		l.appendItems(m, reply.GetCompleted())
-	case *messages.Enqueue, *messages.EnqueueBatch, *messages.Answer, *messages.Cancel:
+	case *messages.Enqueue, *messages.EnqueueBatch, *messages.Answer, *messages.Ask, *messages.AnswerSocket, *messages.Cancel:
 		if !reply.GetEnqueued().GetDuplicate() {
 			l.emit(m)
 		}

@@ -173,6 +173,10 @@ func planOf(all []*replayed) (audit.Plan, map[string]int64) {
 		if m.Retries != nil {
 			retries[id] = int64(*m.Retries)
 		}
+		if m.Kind.Durable() { // its steps have no plugs, and ignore its retries
+			steps := messages.StepSocket(id)
+			plan[steps], retries[steps] = &audit.Socket{ID: steps, Name: m.Name, Partition: plan[id].Partition}, int64(processors[m.Processor].GetRetries())
+		}
 		for _, p := range m.Plugs {
 			plan[id].Plugs = append(plan[id].Plugs, audit.Plug{ID: p.Plug, Name: p.Name, Type: p.Type, Target: p.Target, Argument: p.Argument})
 		}

@@ -43,7 +43,7 @@ func checkStateful(all []*replayed, plan audit.Plan, h History) (broken []Violat
 	for _, detail := range final.leftovers(plan) {
 		broken = append(broken, Violation{promiseLeftovers, at, detail})
 	}
-	return append(broken, checkItemsRead(h, final)...), caused
+	return slices.Concat(broken, checkItemsRead(h, final), checkCanaries(events)), caused
 }
 
 func configuresSink(e audit.Event) bool {
@@ -178,7 +178,7 @@ func (r *restored) add(view kv.View) error {
 func (r *restored) addRequests(journal *messages.Journal) {
 	for _, turn := range journal.Turns {
 		for _, request := range turn.Requests {
-			if len(request.Call) > 0 {
+			if len(request.Call) > 0 && !request.Kind.Answers() { // an undeliverable ask has no call
 				r.requests = append(r.requests, messages.CallIDFrom(request.Call))
 			}
 		}

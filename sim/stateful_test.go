@@ -47,7 +47,7 @@ func TestStatefulCallsKeepTheirGuarantees(t *testing.T) {
 		}
 	}
 	t.Logf("%d episodes: %v", episodes, counts)
-	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "append", "blob", "TURN_CANCELLED"} {
+	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "TURN_CANCELLED"} {
 		if counts[what] == 0 {
 			t.Errorf("no episode had a %s", what)
 		}
@@ -75,6 +75,8 @@ type walkSide struct {
 	index     uint64
 	boot      int
 	deployed  int
+	commit    string
+	canary    *messages.CanaryRoute
 	slots     []*walkSlot
 }
 
@@ -130,10 +132,30 @@ func (w *statefulWalk) configure(s standin.Socket) {
 }
 
 func (w *statefulWalk) deploy(p *walkSide) {
+	w.serve(p, standin.Commit(p.deployed+1), nil)
+}
+
+// startCanary replaces a processor's canary. run decides it later.
+func (w *statefulWalk) startCanary(p *walkSide, broken bool) {
+	w.serve(p, p.commit, &messages.CanaryRoute{Id: p.index, Share: 50, Code: &messages.Code{Commit: standin.CanaryCommit(w.rng.Uint64(), broken)}})
+}
+
+func (w *statefulWalk) decideCanary(p *walkSide) {
+	if code := p.canary.Code; standin.IsBroken(code.Commit) {
+		w.counts["rejection"]++
+		w.serve(p, p.commit, &messages.CanaryRoute{Id: p.canary.Id, Code: code})
+	} else {
+		w.counts["promotion"]++
+		w.serve(p, code.Commit, nil)
+	}
+}
+
+func (w *statefulWalk) serve(p *walkSide, commit string, canary *messages.CanaryRoute) {
 	p.deployed++
-	code := &messages.Code{Commit: standin.Commit(p.deployed)}
+	p.commit, p.canary = commit, canary
+	code := &messages.Code{Commit: commit}
 	w.do(p, &messages.ConfigureProcessor{Processor: p.processor, Name: p.processor, Commit: code.Commit, Code: code, Since: uint64(p.deployed),
-		Status: "running", Retries: 1, Retrydelay: 20})
+		Status: "running", Retries: 1, Retrydelay: 20, Canary: canary})
 	for i := range p.slots {
 		w.grant(p, strconv.Itoa(i))
 	}
@@ -142,7 +164,7 @@ func (w *statefulWalk) deploy(p *walkSide) {
 func (p *walkSide) session() string { return fmt.Sprint("n/", p.boot+1) }
 
 func (w *statefulWalk) grant(p *walkSide, slot string) {
-	w.do(p, &messages.Grant{Session: p.session(), Slot: slot, Processor: p.processor, Commit: standin.Commit(p.deployed), Window: 1 + w.rng.Uint32N(2), Node: "n"})
+	w.do(p, &messages.Grant{Session: p.session(), Slot: slot, Processor: p.processor, Commit: p.commit, Window: 1 + w.rng.Uint32N(2), Node: "n"})
 }
 
 // do applies a command, sometimes on a replica whose caches are empty.
@@ -173,9 +195,13 @@ func (w *statefulWalk) do(p *walkSide, m proto.Message) *messages.Reply {
 			i, _ := strconv.Atoi(e.Slot)
 			p.slots[i].starts = append(p.slots[i].starts, e)
 			w.count("upgrade", e.Turn.GetUpgrade())
+			w.count("step", e.Kind.IsStep())
+			w.count("replayed step", e.Kind.IsStep() && len(e.Turn.GetHistory()) > 0)
 			w.count("pinned start", e.Code != nil)
 		case *messages.Ended:
 			w.count("follower", len(e.Call.Leader) > 0)
+			w.count("reply", len(e.Call.Asked) > 0 && e.Call.State == messages.CallState_FINISHED)
+			w.count("failed ask", len(e.Call.Asked) > 0 && e.Call.State == messages.CallState_FAILED)
 		}
 	}
 	return results[0].Reply
@@ -209,6 +235,8 @@ func (w *statefulWalk) run() bool {
 			}
 		case n < 750:
 			w.work(p, p.slots[w.rng.IntN(len(p.slots))])
+		case n < 752 && p.canary.GetShare() > 0 && len(partition.CanaryCounts(p.state, p.processor).Functions) > 0:
+			w.decideCanary(p)
 		case n < 950:
 		case w.idle() && !w.resumeStalled() && !w.skipAhead():
 			return true
@@ -276,6 +304,11 @@ func (w *statefulWalk) act(c *walkClient) {
 		id = w.submit(a)
 	case standin.Deploy:
 		w.deploy(w.side(a.Target))
+	case standin.Canary:
+		w.startCanary(w.side(a.Target), a.Broken)
+	case standin.Rollback:
+		p := w.side(a.Target)
+		w.serve(p, p.commit, nil)
 	default:
 		w.steer(a, c.ids[a.Call])
 	}
@@ -288,9 +321,9 @@ func (w *statefulWalk) submit(a standin.Action) messages.CallID {
 	w.calls++
 	p, key := w.side(a.Target), fmt.Sprint("s", w.calls)
 	id := messages.NewCallID(key, p.group, 0)
-	var m proto.Message = &messages.Enqueue{Id: id.Bytes(), Socket: a.Target, Arguments: a.Calls[0], Delay: a.Delay}
+	var m proto.Message = &messages.Enqueue{Id: id.Bytes(), Socket: a.Target, Arguments: a.Calls[0], Delay: a.Delay, Tags: a.Tags}
 	if a.Verb == standin.SubmitBatch {
-		m = &messages.EnqueueBatch{First: id.Bytes(), Socket: a.Target, Arguments: a.Calls}
+		m = &messages.EnqueueBatch{First: id.Bytes(), Socket: a.Target, Arguments: a.Calls[:min(len(a.Calls), 10)]} // the walk's verdicts need few calls
 	}
 	if refusal := w.do(p, m).GetError(); refusal != nil {
 		w.t.Fatalf("seed %d: %v", w.seed, refusal)
@@ -300,11 +333,16 @@ func (w *statefulWalk) submit(a standin.Action) messages.CallID {
 }
 
 func (w *statefulWalk) steer(a standin.Action, id messages.CallID) {
+	answer := &messages.Answer{Workflow: id.Bytes(), Event: a.Target, Id: a.Answer, Value: strconv.AppendQuote(nil, a.Answer)}
 	switch p := w.sides[id.Partition()-1]; a.Verb {
 	case standin.Cancel, standin.ForceCancel:
 		w.do(p, &messages.Cancel{Call: id.Bytes(), Force: a.Verb == standin.ForceCancel})
 	case standin.Answer:
-		w.do(p, &messages.Answer{Workflow: id.Bytes(), Event: a.Target, Id: a.Answer, Value: strconv.AppendQuote(nil, a.Answer)})
+		w.do(p, answer)
+	case standin.Ask:
+		w.do(p, &messages.Ask{Answer: answer, Call: &messages.Enqueue{Id: messages.DeriveCallID(id.String(), a.Answer, 0, p.group).Bytes()}})
+	case standin.AnswerAll:
+		w.do(p, &messages.AnswerSocket{Socket: a.Socket, Tags: a.Tags, Answer: answer})
 	default:
 		w.do(p, &messages.Steer{Workflow: id.Bytes(), Pause: a.Verb == standin.Pause, Upgrade: a.Verb == standin.Upgrade})
 	}
@@ -385,6 +423,8 @@ func (w *statefulWalk) attempt(p *walkSide, slot *walkSlot, s *messages.Start) (
 			r.Rejected = &messages.Failure{Type: messages.FailureNoSocket}
 		} else if r.Kind == messages.RequestKind_REQUEST_CALL {
 			r.Socket, r.Name, r.Partition = r.Target, r.Target, uint32(w.side(r.Target).group)
+		} else if r.Kind.Answers() {
+			r.Partition = uint32(p.group)
 		}
 	}
 	w.counts[end.Outcome.String()]++
@@ -394,7 +434,7 @@ func (w *statefulWalk) attempt(p *walkSide, slot *walkSlot, s *messages.Start) (
 
 // afterMiss sends a turn again with a short page of its journal.
 func (w *statefulWalk) afterMiss(p *walkSide, slot *walkSlot, s *messages.Start, from uint32) standin.Attempt {
-	journal, _, err := partition.Journal(p.state, &messages.GetJournalRequest{Id: messages.CallIDFrom(s.Call).String(), FromTurn: from, Rows: 1 + w.rng.Int32N(3)}, w.now)
+	journal, _, err := partition.Journal(p.state, &messages.GetJournalRequest{Id: s.JournalCall().String(), FromTurn: from, Rows: 1 + w.rng.Int32N(3)}, w.now)
 	if err != nil {
 		w.t.Fatalf("seed %d: %v", w.seed, err)
 	}

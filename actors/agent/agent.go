@@ -35,6 +35,8 @@ type AgentConfig struct {
 	Resources map[string]uint32    // units that the node offers, by named resource
 	Fsync     func() time.Duration // how long a write to a log takes; nil: not known
 	Grace     time.Duration        // for the running calls when the node stops; 0: 5 s
+	// FetchTimeout is the timeout for reading a call's large values and journal. If 0, it is a minute.
+	FetchTimeout time.Duration
 
 	Proposer     actors.Proposer
 	Values       Values
@@ -76,7 +78,7 @@ func NewAgent(s *actors.System, config AgentConfig) (*Agent, error) {
 	pinned := newPinnedPool(&unitPool{workers: config.Workers, offered: config.Resources}, config.Memory)
 	a := &Agent{
 		crew: crew{system: s, cpus: newNodeScheduler(s, cpus), proposer: config.Proposer, workers: pinned, code: config.Environments, pool: pool, name: config.Name, chance: config.Chance,
-			pinned: pinned, partitions: config.Partitions, blobs: config.Blobs,
+			pinned: pinned, partitions: config.Partitions, fetchTimeout: config.FetchTimeout, blobs: config.Blobs,
 			values: config.Values, arguments: semaphore.NewWeighted(maxArguments), outcomes: newOutcomes(config.Proposer, config.Values, config.Trees, config.Resolver, pool)},
 		config: config, gone: make(chan struct{}),
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/elasticcode/flow/internal/builtin/catalog"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -40,11 +41,16 @@ func withLazyParameters(all []*messages.Function) []*messages.Function {
 	return slices.DeleteFunc(slices.Clone(all), func(f *messages.Function) bool { return !slices.ContainsFunc(f.Parameters, isLazy) })
 }
 
-// blobsToFetch returns the blobs whose data a call needs. Durable and built-in functions only pass
-// handles on.
+// blobsToFetch returns the blobs whose data a call needs. Durable functions only pass handles on.
 func blobsToFetch(env *messages.Environment, start *messages.Start, a *messages.Arguments) (refs []messages.Reference) {
-	if start.Turn != nil || env.Language == messages.Builtin {
+	if start.Kind.IsStep() { // it downloads its parent's blobs on demand
+		return messages.Distinct(messages.BlobsIn(start.Checkpoint))
+	}
+	if start.Turn != nil {
 		return nil
+	}
+	if env.Language == messages.Builtin {
+		return filesToSend(env.Module, a.GetNamed())
 	}
 	var positional []*messages.Parameter
 	var rest, restNamed *messages.Parameter
@@ -82,6 +88,16 @@ func blobsToFetch(env *messages.Environment, start *messages.Start, a *messages.
 		}
 	}
 	return messages.Distinct(slices.Concat(refs, stateBlobsToFetch(env, start.State), messages.BlobsIn(start.Checkpoint)))
+}
+
+// filesToSend returns the blobs that a connection attaches or uploads. It rejects a larger one unread.
+func filesToSend(source string, named []*messages.NamedValue) (refs []messages.Reference) {
+	for _, n := range named {
+		if catalog.ReadsBlobs(source, n.Name, named) {
+			refs = messages.Distinct(messages.BlobsIn(n.Value))
+		}
+	}
+	return slices.DeleteFunc(refs, func(r messages.Reference) bool { return r.Size > catalog.MaxContent })
 }
 
 // stateBlobsToFetch returns the blobs that a worker needs to load an actor's state. Python downloads a
@@ -123,7 +139,7 @@ func (m *fetched) exportBlobs(env *messages.Environment) error {
 	}
 	m.inputs = blobsToFetch(env, start, m.arguments)
 	for _, place := range places {
-		*place = messages.ExportBlobs(*place, m.lease.call)
+		*place = messages.ExportBlobs(*place, start.JournalCall())
 	}
 	size := callSize(&messages.Start{Arguments: m.arguments, Turn: m.turn})
 	if size > maxExported {

@@ -53,7 +53,7 @@ func (s *slot) blobsOf(l *lease, d *Done, c *messages.Complete) *outcomeBlobs {
 
 // knownBlobs returns the blobs that an attempt has received.
 func (s *slot) knownBlobs(ctx context.Context, l *lease) *outcomeBlobs {
-	return &outcomeBlobs{ctx: ctx, call: l.call, processor: s.job.processor, named: l.named, restored: messages.BlobsIn(l.start.Checkpoint)}
+	return &outcomeBlobs{ctx: s.withAttempt(ctx, l.attempt), call: l.call, processor: s.job.processor, named: l.named, restored: messages.BlobsIn(l.start.Checkpoint)}
 }
 
 // eachValue calls f for each value of an unresolved outcome that may contain stored blobs.
@@ -63,6 +63,9 @@ func eachValue(c *messages.Complete, f func(place *[]byte)) {
 	f(&c.Workflow)
 	if c.Changes != nil {
 		f(&c.Changes.State)
+		for i := range c.Changes.Items {
+			f(&c.Changes.Items[i])
+		}
 	}
 	for _, r := range c.Routed {
 		f(&r.Value)

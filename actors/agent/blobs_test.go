@@ -285,4 +285,12 @@ func TestBlobParametersAreNotFetched(t *testing.T) {
 	if got := blobsToFetch(&messages.Environment{Language: messages.Builtin}, new(messages.Start), a); got != nil {
 		t.Errorf("a built-in function fetches %v", got)
 	}
+	body := &messages.NamedValue{Name: "body", Value: []byte("[" + string(inputBlob.Stored()) + "," + string(newBlob.Stored()) + "]")} // the first is too large
+	multipart := &messages.NamedValue{Name: "body_format", Value: []byte(`"multipart"`)}
+	if got := filesToSend("http", []*messages.NamedValue{body}); got != nil {
+		t.Errorf("a JSON body fetches %v", got)
+	}
+	if got := filesToSend("http", []*messages.NamedValue{body, multipart}); !slices.Equal(got, []messages.Reference{newBlob.Reference()}) {
+		t.Errorf("a multipart body fetches %v", got)
+	}
 }

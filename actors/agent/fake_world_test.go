@@ -379,6 +379,7 @@ type world struct {
 	builds    map[messages.NodeID]*fakeEnvironments
 	systems   []*actors.System
 	bounds    *messages.Processor // of the processor's workers
+	tunneled  atomic.Bool         // the leader takes all nodes to have joined by URL
 }
 
 const lead1 messages.NodeID = "node-a"
@@ -429,7 +430,8 @@ func (w *world) agent(s *actors.System, cpus int) *Agent {
 }
 
 func (w *world) newLeader(s *actors.System) *leader.Partition {
-	config := leader.PartitionConfig{ID: 1, Group: fakeGroup{w.partition}, State: w.partition, Calendar: actorstest.Calendar{}}
+	config := leader.PartitionConfig{ID: 1, Group: fakeGroup{w.partition}, State: w.partition, Calendar: actorstest.Calendar{},
+		Tunneled: func(messages.NodeID) bool { return w.tunneled.Load() }}
 	if w.real != nil {
 		config.Group, config.State = realGroup{w.real}, w.real
 	}

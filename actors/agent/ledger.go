@@ -32,7 +32,9 @@ type ledger struct {
 }
 
 type lifetime struct {
-	ctx       context.Context
+	held      context.Context // ends when the attempt leaves the ledger
+	release   context.CancelFunc
+	ctx       context.Context // also ends when the attempt is interrupted
 	cancel    context.CancelFunc
 	protected bool // from interrupt
 }
@@ -43,19 +45,23 @@ func newLedger() *ledger {
 
 // lifetime returns a context that ends when an attempt is no longer held. Every attempt leaves the
 // ledger, however it ends, so a resource that is tied to this context cannot leak.
-func (l *ledger) lifetime(a attempt) context.Context {
+func (l *ledger) lifetime(a attempt) context.Context { return l.lifetimeOf(a).ctx }
+
+func (l *ledger) lifetimeOf(a attempt) lifetime {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if t, ok := l.lifetimes[a]; ok {
-		return t.ctx
+		return t
 	}
-	ctx, cancel := context.WithCancel(context.Background())
+	var t lifetime
+	t.held, t.release = context.WithCancel(context.Background())
+	t.ctx, t.cancel = context.WithCancel(t.held)
 	if l.known[a] {
-		l.lifetimes[a] = lifetime{ctx: ctx, cancel: cancel}
+		l.lifetimes[a] = t
 	} else {
-		cancel()
+		t.release()
 	}
-	return ctx
+	return t
 }
 
 // interrupt ends the lifetime of a cancelled attempt early, which stops its transfers.
@@ -104,7 +110,7 @@ func (l *ledger) end(a attempt) {
 	case held:
 		l.held--
 		if t, ok := l.lifetimes[a]; ok {
-			t.cancel()
+			t.release()
 			delete(l.lifetimes, a)
 		}
 	case known:
@@ -130,7 +136,7 @@ func (l *ledger) forget() {
 	maps.DeleteFunc(l.known, func(_ attempt, held bool) bool { return held })
 	l.held = 0
 	for _, t := range l.lifetimes {
-		t.cancel()
+		t.release()
 	}
 	clear(l.lifetimes)
 }

@@ -253,7 +253,7 @@ func (o *owner) arm(c actor.Context) {
 // startsLate reports whether the running call may have to wait for a process, so that its time
 // limit starts with Begun.
 func (o *owner) startsLate() bool {
-	return o.env.Sharing != nil || o.fed[0].pinned != nil && (o.fed[0].Kind.Durable() || o.env.Resources != nil)
+	return o.env.Sharing != nil || o.fed[0].pinned != nil && (o.fed[0].Kind.Durable() || o.fed[0].pinned.canary || o.env.Resources != nil)
 }
 
 func (o *owner) startTimer(c actor.Context, limit time.Duration) {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -12,7 +13,8 @@ import (
 const (
 	// pinnedIdleTimeout is how long an idle worker for an older commit is kept.
 	pinnedIdleTimeout = time.Minute
-	// maxIdlePinned limits a node's idle workers for older commits. Its slots limit the busy ones.
+	// maxIdlePinned limits the processes of a node's idle workers for older commits. Its slots limit
+	// the busy ones.
 	maxIdlePinned = 32
 	// pinnedMemoryShare is the divisor of the node's memory that those idle workers may use.
 	pinnedMemoryShare = 8
@@ -20,15 +22,19 @@ const (
 	pinnedMeasureInterval = time.Second
 )
 
-// pinnedCode is an older commit that a workflow or a durable call is pinned to, ready to run.
+// pinnedCode is a commit that a call must run instead of the serving one, ready to run. It is an
+// older commit that a workflow or a durable call is pinned to, or a canary.
 type pinnedCode struct {
 	key         environmentKey
 	environment messages.Environment
 	limits      limits
+	sharing     messages.Sharing // zero if each worker needs its own process
+	canary      bool
 }
 
 // pinnedPool holds a node's workers for older commits. A slot borrows one for a single call. When
-// the pool is full, the longest-idle worker is stopped.
+// the pool is full, the longest-idle worker is stopped. Workers share processes in the same way as
+// the slots' own workers.
 type pinnedPool struct {
 	workers Workers
 	memory  int64 // limit of the idle workers' bytes; 0 means no limit
@@ -36,6 +42,13 @@ type pinnedPool struct {
 	mu    sync.Mutex
 	idle  []*pinnedWorker // longest idle first
 	alive sync.WaitGroup  // workers that have not exited
+	used  map[environmentKey]*usedEnvironment
+}
+
+// usedEnvironment is an environment that has workers, so it needs no preparation.
+type usedEnvironment struct {
+	messages.Environment
+	workers int
 }
 
 // pinnedWorker is a worker of the pool.
@@ -49,6 +62,7 @@ type pinnedWorker struct {
 	base     int64 // bytes of memory before its first call
 	memory   int64
 	measured time.Time
+	process  int // its process ID, if other workers may share that process; otherwise 0
 
 	// pinnedPool.mu guards the remaining fields.
 	borrower  *pair // nil while it is idle or exiting
@@ -59,7 +73,7 @@ type pinnedWorker struct {
 }
 
 func newPinnedPool(workers Workers, nodeMemory int64) *pinnedPool {
-	return &pinnedPool{workers: workers, memory: nodeMemory / pinnedMemoryShare}
+	return &pinnedPool{workers: workers, memory: nodeMemory / pinnedMemoryShare, used: map[environmentKey]*usedEnvironment{}}
 }
 
 // Start starts a slot's worker, which passes calls for older commits to the pool.
@@ -72,21 +86,30 @@ func (p *pinnedPool) Start(ctx context.Context, env messages.Environment, events
 	return both, err
 }
 
-// prepared returns the environment of an idle worker, if there is one for the code.
+// prepared returns the environment of a worker, if there is one for the code.
 func (p *pinnedPool) prepared(key environmentKey) (messages.Environment, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if i := p.find(key); i >= 0 {
-		return p.idle[i].code.environment, true
+	if used := p.used[key]; used != nil {
+		return used.Environment, true
 	}
 	return messages.Environment{}, false
 }
 
+// countWorkers records that a worker for the code is starting (1) or has exited (-1).
+func (p *pinnedPool) countWorkers(code *pinnedCode, change int) {
+	used := cmp.Or(p.used[code.key], &usedEnvironment{Environment: code.environment})
+	p.used[code.key] = used
+	if used.workers += change; used.workers == 0 {
+		delete(p.used, code.key)
+	}
+}
+
 // find returns the position of the most recently used worker for the code, or -1. That worker is
 // the most likely to have cached a durable call.
-func (p *pinnedPool) find(key environmentKey) int {
+func (p *pinnedPool) find(code *pinnedCode) int {
 	for i, w := range slices.Backward(p.idle) {
-		if w.code.key == key {
+		if w.code.key == code.key && w.code.sharing == code.sharing {
 			return i
 		}
 	}
@@ -97,19 +120,27 @@ func (p *pinnedPool) find(key environmentKey) int {
 // receives Ready later.
 func (p *pinnedPool) borrow(code *pinnedCode, borrower *pair) (w *pinnedWorker, ready bool, err error) {
 	p.mu.Lock()
-	if i := p.find(code.key); i >= 0 {
+	if i := p.find(code); i >= 0 {
 		defer p.mu.Unlock()
 		w = p.take(i)
 		w.borrower, w.code = borrower, code
 		return w, w.ready, nil
 	}
+	p.countWorkers(code, 1)
 	p.mu.Unlock()
+	env := code.environment
+	if code.sharing.Calls > 0 {
+		env.Sharing = &code.sharing
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	w = &pinnedWorker{code: code, cancel: cancel, borrower: borrower}
 	p.alive.Add(1)
-	if w.Worker, err = p.workers.Start(ctx, code.environment, func(some ...Event) { p.onEvents(w, some) }); err != nil {
+	if w.Worker, err = p.workers.Start(ctx, env, func(some ...Event) { p.onEvents(w, some) }); err != nil {
 		cancel()
 		p.alive.Done()
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.countWorkers(code, -1)
 		return nil, false, err
 	}
 	return w, false, nil
@@ -126,6 +157,9 @@ func (p *pinnedPool) take(i int) *pinnedWorker {
 // release returns a borrowed worker. It is stopped if it has reached a limit of its processor.
 func (p *pinnedPool) release(w *pinnedWorker) {
 	limits := w.code.limits
+	if w.code.sharing.Calls > 0 {
+		w.process = w.PID()
+	}
 	if limits.memory > 0 || p.memory > 0 && time.Since(w.measured) > pinnedMeasureInterval {
 		w.memory, _ = w.Used()
 		w.measured = time.Now()
@@ -141,16 +175,20 @@ func (p *pinnedPool) release(w *pinnedWorker) {
 	}
 	w.idleTimer = time.AfterFunc(pinnedIdleTimeout, func() { p.evict(func(idle *pinnedWorker) bool { return idle == w }) })
 	p.idle = append(p.idle, w)
-	for len(p.idle) > maxIdlePinned || len(p.idle) > 1 && p.memory > 0 && p.idleMemory() > p.memory {
+	for p.isOverfull() {
 		p.take(0).Kill()
 	}
 }
 
-func (p *pinnedPool) idleMemory() (bytes int64) {
+// isOverfull reports whether the idle workers have too many processes, or use too much memory.
+func (p *pinnedPool) isOverfull() bool {
+	processes, bytes := make([]int, 0, maxIdlePinned+1), int64(0)
 	for _, w := range p.idle {
-		bytes += w.memory
+		if w.process == 0 || !slices.Contains(processes, w.process) {
+			processes, bytes = append(processes, w.process), bytes+w.memory
+		}
 	}
-	return bytes
+	return len(processes) > maxIdlePinned || len(processes) > 1 && p.memory > 0 && bytes > p.memory
 }
 
 // evict stops the idle workers that match.
@@ -197,6 +235,7 @@ func (p *pinnedPool) onEvents(w *pinnedWorker, some []Event) {
 		defer p.alive.Done()
 		defer w.cancel()
 		w.exited = true
+		p.countWorkers(w.code, -1)
 		if i := slices.Index(p.idle, w); i >= 0 {
 			p.take(i)
 		}

@@ -66,6 +66,8 @@ type crew struct {
 	values     Values
 	blobs      Blobs
 	arguments  *semaphore.Weighted // bytes of large values on their way to workers
+
+	fetchTimeout time.Duration // replaces fetchLimit in readValues, if it is longer
 }
 
 // slotKey names a slot of a node.
@@ -196,7 +198,7 @@ func (s *seat) complete(self *actor.PID, a attempt, c *messages.Complete) *outco
 
 // completeWithBlobs is like complete. If blobs is not nil, the outcome's handles are imported first.
 func (s *seat) completeWithBlobs(self *actor.PID, a attempt, c *messages.Complete, blobs *outcomeBlobs) *outcome {
-	one := &completion{outcome: outcome{ctx: s.ctx, group: s.job.group, complete: c, blobs: blobs}, attempt: a, seat: s, self: self, session: s.session}
+	one := &completion{outcome: outcome{ctx: s.withAttempt(s.ctx, a), group: s.job.group, complete: c, blobs: blobs}, attempt: a, seat: s, self: self, session: s.session}
 	one.who = one
 	c.Session, c.Slot, c.Call, c.Attempt = s.session, self.Id, one.call[:], a.number
 	c.Jitter = uint32(s.chance(1000))

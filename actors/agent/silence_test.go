@@ -165,6 +165,32 @@ func TestAttemptIsLostAtItsTimeout(t *testing.T) {
 	}
 }
 
+func TestAttemptBehindATunnelSurvivesALongerSilence(t *testing.T) {
+	for lostAfter, want := range map[time.Duration]time.Duration{0: leader.TunnelTimeout, 10 * time.Second: 10 * time.Second} {
+		inSilentWorld(t, 1, lostAfter, func(t *testing.T, w *silentWorld) {
+			w.tunneled.Store(true)
+			id := w.start("hang")
+			w.setSilent(true)
+			if took := w.awaitLoss(id); took < want-keepAliveEvery-100*time.Millisecond || took > want+want/50 {
+				t.Errorf("--lost-after %v: the attempt was lost after %v, want %v", lostAfter, took, want)
+			}
+		})
+	}
+}
+
+func TestNodeBehindACongestedTunnelIsNotSilent(t *testing.T) {
+	inSilentWorld(t, 1, 0, func(t *testing.T, w *silentWorld) {
+		w.tunneled.Store(true)
+		id := w.start("hang")
+		w.ackDelay.Store(int64(5 * time.Second))
+		time.Sleep(time.Minute)
+		if w.ackDelay.Store(0); w.call(id).Lost > 0 {
+			t.Error("the attempt was lost")
+		}
+		time.Sleep(5 * time.Second) // for the delayed acknowledgements
+	})
+}
+
 func TestNodeThatCannotReceiveIsSilent(t *testing.T) {
 	inSilentWorld(t, 1, 0, func(t *testing.T, w *silentWorld) {
 		id := w.start("hang")

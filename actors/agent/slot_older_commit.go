@@ -1,6 +1,8 @@
 package agent
 
 import (
+	"fmt"
+
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
@@ -15,7 +17,8 @@ type olderReady struct {
 }
 
 // isOlder reports whether a call needs a different commit than the slot's worker runs. That happens
-// if the code was replaced after the call's workflow or durable call started.
+// if the code was replaced after the call's workflow or durable call started, or if the call belongs
+// to a canary.
 func (s *slot) isOlder(l *lease) bool { return l.start.Code != nil && l.start.Commit != s.job.commit }
 
 // untilOtherCode returns how many calls the worker may hold. A call for an older commit runs alone.
@@ -36,7 +39,11 @@ func (s *slot) prepareOlder(self *actor.PID, l *lease) (ready bool) {
 	}
 	p := proto.CloneOf(s.job.object)
 	l.start.Code.PutInto(p)
-	code := &pinnedCode{key: keyOf(s.job.processor, p), limits: s.job.limits}
+	code := &pinnedCode{key: keyOf(s.job.processor, p), limits: s.job.limits, canary: l.start.Canary}
+	if sharing := s.job.sharing(); sharing != nil {
+		code.sharing = *sharing
+		code.sharing.Code = fmt.Sprint("pinned ", code.key, sharing.Calls, sharing.MaxCalls)
+	}
 	if code.environment, ready = s.pinned.prepared(code.key); ready {
 		l.pinned = code
 		return true
@@ -67,6 +74,9 @@ func (s *slot) olderReady(c actor.Context, m *olderReady) {
 	}
 	cause := "commit " + l.start.Commit + ", cannot be prepared on node " + s.name() + ": " + m.err.Error()
 	why := &messages.Failure{Type: "code_gone", Message: "the code that the workflow started with, " + cause + "; rerun the workflow to continue with the current code"}
+	if l.start.Canary {
+		why.Message = "the canary's code, " + cause
+	}
 	if l.start.Turn != nil {
 		why = &messages.Failure{Type: failureMissingCode, Message: "the code that the call is pinned to, " + cause}
 	}

@@ -106,9 +106,13 @@ func readHistory(ctx context.Context, partitions Partitions, start *messages.Sta
 	if err != nil {
 		return nil, err
 	}
+	var step []byte
+	if t.Step != nil {
+		step = start.Call
+	}
 	for from < current {
-		page, err := partitions.Query(ctx, &messages.QueryRequest{Group: start.Group, Index: index, Query: &messages.QueryRequest_Journal{
-			Journal: &messages.GetJournalRequest{Id: messages.CallIDFrom(start.Call).String(), FromTurn: from, Rows: int32(min(current-from, 1000))}}})
+		page, err := partitions.Query(ctx, &messages.QueryRequest{Group: start.Group, Index: index, Step: step, Query: &messages.QueryRequest_Journal{
+			Journal: &messages.GetJournalRequest{Id: start.JournalCall().String(), FromTurn: from, Rows: int32(min(current-from, 1000))}}})
 		if err != nil {
 			return nil, err
 		}
@@ -147,10 +151,12 @@ func resolveInputs(ctx context.Context, values Values, group messages.GroupID, t
 }
 
 // refuse completes a queued call that cannot be sent to a worker. A durable call stalls instead of
-// having the given outcome, because a failure would skip its compensation.
+// having the given outcome, because a failure would skip its compensation. A step stalls only if its
+// parent cannot be replayed.
 func (s *slot) refuse(c actor.Context, l *lease, outcome messages.Outcome, why *messages.Failure) {
 	s.queue = slices.DeleteFunc(s.queue, func(other *lease) bool { return other == l })
-	if l.start.Turn != nil {
+	cannotReplay := why.Type == failureMissingCode || why.Type == failureTooLarge
+	if l.start.Turn != nil && (l.start.Turn.Step == nil || cannotReplay) {
 		outcome = messages.Outcome_STALLED
 	}
 	s.complete(c.Self(), l.attempt, &messages.Complete{Outcome: outcome, Failure: why})

@@ -44,11 +44,17 @@ func given(c *messages.Complete) []*[]byte {
 	return all
 }
 
-// requested returns pointers to the arguments in a function's changes.
+// requested returns pointers to the arguments, replies and questions in a function's changes.
 func requested(c *messages.Complete) []*[]byte {
 	all := c.Changes.GetContinueAsNew().Places()
 	for _, r := range c.Changes.GetRequests() {
 		all = append(all, r.Arguments.Places()...)
+	}
+	for _, r := range c.Changes.GetReplies() {
+		all = append(all, &r.Value)
+	}
+	for _, w := range c.Changes.GetAwaits() {
+		all = append(all, &w.Question)
 	}
 	return all
 }
@@ -200,7 +206,7 @@ func (s *slot) refuseTooLarge(c actor.Context) {
 
 // fetch reads a lease's large values, journal and blobs in the background.
 func (s *slot) fetch(self *actor.PID, l *lease, pause time.Duration) {
-	missed, session, env := l.missed, s.ctx, s.job.environment
+	missed, session, env := l.missed, s.withAttempt(s.ctx, l.attempt), s.job.environment
 	if l.pinned != nil {
 		env = l.pinned.environment
 	}
@@ -210,7 +216,7 @@ func (s *slot) fetch(self *actor.PID, l *lease, pause time.Duration) {
 		if inputs := m.inputs; m.err == nil && len(inputs) > 0 {
 			m.release() // a transfer can take hours, so the texts are dropped and read again
 			m = &fetched{lease: l, release: func() {}}
-			if m.err = s.blobs.fetchInputs(s.ledger.lifetime(l.attempt), messages.GroupID(l.start.Group), inputs); m.err == nil {
+			if m.err = s.blobs.fetchInputs(s.withAttempt(s.ledger.lifetime(l.attempt), l.attempt), messages.GroupID(l.start.Group), inputs); m.err == nil {
 				m = s.readValues(session, l, missed, &env)
 			}
 		}
@@ -226,7 +232,7 @@ func (s *slot) fetch(self *actor.PID, l *lease, pause time.Duration) {
 // readValues returns a lease's arguments and turn in the form that a worker needs. The caller must
 // call release, even after an error.
 func (c *crew) readValues(ctx context.Context, l *lease, missed uint32, env *messages.Environment) *fetched {
-	ctx, cancel := context.WithTimeout(ctx, fetchLimit)
+	ctx, cancel := context.WithTimeout(ctx, max(fetchLimit, c.fetchTimeout))
 	defer cancel()
 	m, group := &fetched{lease: l, release: func() {}}, messages.GroupID(l.start.Group)
 	if m.turn, m.err = readHistory(ctx, c.partitions, l.start, missed); m.err != nil {

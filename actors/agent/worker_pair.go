@@ -131,7 +131,7 @@ func (p *pair) onPinnedEvents(w *pinnedWorker, some []Event) {
 		case Wants:
 			p.wanting = w
 		case *Done:
-			finished = true
+			finished, e.Process = true, 0 // the slot's statistics cover only its own worker's processes
 			if e.Miss == 0 {
 				w.calls++
 			}

@@ -17,6 +17,8 @@ const (
 	// tokenLifetime is how long a keep-alive can echo an acknowledgement's token and still count. A
 	// node that can send but not receive is therefore silent.
 	tokenLifetime = 2 * time.Second
+	// tunnelTokenLifetime replaces it for a node that joined by URL, whose link may have long queues.
+	tunnelTokenLifetime = 10 * time.Second
 	// verifyEvery is the minimum time between two checks of leadership for acknowledgements.
 	verifyEvery = 500 * time.Millisecond
 )
@@ -45,10 +47,10 @@ type (
 
 func (a *acknowledgements) token() int64 { return a.base + int64(time.Since(a.epoch)) }
 
-// recent reports whether this leader issued a token within tokenLifetime.
-func (a *acknowledgements) recent(token int64) bool {
+// recent reports whether this leader issued a token within a lifetime.
+func (a *acknowledgements) recent(token int64, lifetime time.Duration) bool {
 	now := a.token()
-	return token >= max(a.base, now-int64(tokenLifetime)) && token <= now
+	return token >= max(a.base, now-int64(lifetime)) && token <= now
 }
 
 // acknowledge responds to a keep-alive and reports whether it counts. Only a verified leader can
@@ -56,7 +58,7 @@ func (a *acknowledgements) recent(token int64) bool {
 // idle network needs no such checks.
 func (l *leader) acknowledge(c actor.Context, m *messages.KeepAlive, state messages.SessionState) (counts bool) {
 	switch {
-	case !l.acks.recent(m.Echo):
+	case !l.acks.recent(m.Echo, tokenLifetime) && !(l.acks.recent(m.Echo, tunnelTokenLifetime) && l.isTunneled(m.Session)):
 		l.sendAck(c, m, &messages.KeepAliveAck{})
 		return false
 	case len(m.Held) == 0 && !m.Fenced:

@@ -23,8 +23,9 @@ func (p *Partition) Counts() Counts {
 
 // ended counts a call. What waited at a gate has ends of its own, but is no call:
 // it has no place among them, or the end is that of the call that it is part of.
+// A draft is not counted, so that its failure raises no alert.
 func (c *Counts) ended(end *messages.Call) {
-	if end.Seq == 0 || len(end.Joined) > 0 {
+	if end.Seq == 0 || len(end.Joined) > 0 || end.IsDraft() {
 		return
 	}
 	switch end.State {

@@ -15,3 +15,12 @@ func TestAttemptThatWasTakenBackIsCountedOnce(t *testing.T) {
 		t.Errorf("%d attempts began, %d of them again; want 2 and 1", c.Started, c.Repeated)
 	}
 }
+
+func TestDraftIsNotCounted(t *testing.T) {
+	var c Counts
+	c.ended(&messages.Call{Seq: 1, State: messages.CallState_FAILED})
+	c.ended(&messages.Call{Seq: 2, State: messages.CallState_FAILED, Tags: []string{messages.DraftTag}})
+	if c.Failed != 1 {
+		t.Errorf("%d calls failed, want 1", c.Failed)
+	}
+}

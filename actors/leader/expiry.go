@@ -15,6 +15,15 @@ const (
 	maxSlotTimeout = time.Minute
 )
 
+// TunnelTimeout is the least time for which the attempts of a node that joined by URL survive a silence,
+// unless they have --lost-after. It covers a proxy's restart, and replacing a tunnel that went silent.
+const TunnelTimeout = 20 * time.Second
+
+// isTunneled reports whether a session's node has joined by URL.
+func (l *leader) isTunneled(session string) bool {
+	return l.config.Tunneled != nil && l.config.Tunneled(nodeOf(session))
+}
+
 // maxExpired limits the slots that one command names, so that it fits in a log entry.
 const maxExpired = 1024
 
@@ -52,10 +61,14 @@ func (l *leader) expireSlots(c actor.Context, session string) {
 	w := l.sessions.watched[session]
 	silence := time.Since(w.since)
 	m := &messages.ExpireSlots{Session: session, Silence: silence.Milliseconds()}
-	accepts, calls := false, 0
+	accepts, calls, tunneled := false, 0, l.isTunneled(session)
 	for _, s := range slots {
 		accepts = accepts || s.Accepts
-		if timeout := SlotTimeout(s, silence); silence < timeout {
+		timeout := SlotTimeout(s, silence)
+		if tunneled && s.Leases > 0 && s.LostAfter == 0 {
+			timeout = max(timeout, TunnelTimeout)
+		}
+		if silence < timeout {
 			w.wake(w.since.Add(timeout))
 		} else if len(m.Slots) < maxExpired {
 			m.Slots = append(m.Slots, &messages.ExpiredSlot{Slot: s.Slot, Call: s.Call, Attempt: s.Attempt})

@@ -39,6 +39,7 @@ type leader struct {
 	ticking bool
 
 	schedules timetable
+	named     tickLoop
 
 	verifying bool // that this node leads, for a session that seems unknown
 
@@ -153,6 +154,7 @@ func (l *leader) receive(c actor.Context) {
 	case *reconnected:
 		l.reconnected(c, m.node)
 	case *lookAgain:
+		l.named.wake()
 		l.readSchedules(c)
 		l.lookForTimer(c)
 	case *lookForTimer:
@@ -184,7 +186,7 @@ func (l *leader) reset() {
 	l.recent, l.slots = map[messages.CallID]*sentStart{}, addresses{}
 	l.holders = map[string]map[string]uint64{}
 	l.acks = acknowledgements{epoch: time.Now(), base: rand.Int64N(1 << 62)}
-	l.schedules.due = map[string]*dueTick{}
+	l.schedules.due, l.schedules.waiting = map[string]*dueTick{}, nil
 }
 
 func (l *leader) disarm() {
@@ -192,6 +194,7 @@ func (l *leader) disarm() {
 	l.acks.alarm.Disarm()
 	l.timer.Disarm()
 	l.schedules.clock.Disarm()
+	l.named.stop()
 }
 
 // lead derives from the state what is pending. Every session gets one full
@@ -214,6 +217,7 @@ func (l *leader) lead(c actor.Context) {
 	}
 	l.schedules.began = now.UnixMicro()
 	l.readSchedules(c)
+	l.startTickLoop()
 }
 
 // follow forgets everything.

@@ -64,6 +64,8 @@ func (l *leader) carryOut(c actor.Context, effects ...proto.Message) {
 		case *messages.Scheduled:
 			l.scheduled(e.State)
 			l.armSchedules(c)
+		case *messages.ScheduleDue:
+			l.named.wake()
 		case *messages.Abort:
 			l.send(c, &out) // the lease that it ends may be among them
 			l.aborts[attempt{messages.CallIDFrom(e.Call), e.Attempt}] = &pendingAbort{e, now}

@@ -8,7 +8,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -40,24 +39,6 @@ type Calendar interface {
 	// Arguments gives those of a tick's call, or says why the function behind its
 	// socket does not take them.
 	Arguments(socket string, s *messages.Schedule, nominal int64) (arguments *messages.Arguments, misfit string)
-}
-
-// timetable holds the schedules of a partition's sockets, at its leader: when each ticks
-// next.
-type timetable struct {
-	began int64 // microseconds: since when this node has led
-	due   map[string]*dueTick
-	clock actors.AlarmClock
-}
-
-// dueTick is the next tick of a schedule.
-type dueTick struct {
-	state   *messages.ScheduleState
-	nominal int64 // 0: the schedule is to begin now, and not later
-	after   int64 // the tick before
-	at      int64 // when it is to be taken, microseconds
-	catchUp bool
-	pending bool // it is proposed
 }
 
 type (
@@ -104,14 +85,12 @@ func nextTick(calendar Calendar, state *messages.ScheduleState, began, now int64
 
 // readSchedules derives from the state which ticks are to come.
 func (l *leader) readSchedules(c actor.Context) {
-	fresh := map[string]*dueTick{}
+	old := l.schedules.due
+	l.schedules.due, l.schedules.waiting, l.schedules.checked = map[string]*dueTick{}, nil, time.Now().UnixMicro()
 	for _, state := range l.config.State.Schedules() {
-		if old := l.schedules.due[state.Socket]; old != nil && old.pending {
-			fresh[state.Socket] = old
+		if tick := old[state.Socket]; tick != nil && tick.pending {
+			l.schedules.put(tick)
 		}
-	}
-	l.schedules.due = fresh
-	for _, state := range l.config.State.Schedules() {
 		l.scheduled(state)
 	}
 	l.armSchedules(c)
@@ -123,86 +102,92 @@ func (l *leader) scheduled(state *messages.ScheduleState) {
 	if old != nil && state.Last < old.state.Last {
 		return // it is older than what is known here
 	}
-	pending := old != nil && old.pending
-	tick, ok := dueTick{state: state}, state.Schedule.GetOn()
+	l.plan(state, old != nil && old.pending)
+}
+
+// plan chooses the next tick of a schedule. While a tick is pending, no other is proposed.
+func (l *leader) plan(state *messages.ScheduleState, pending bool) {
+	l.schedules.checked = max(l.schedules.checked, time.Now().UnixMicro())
+	tick, ok := dueTick{}, state.Schedule.GetOn()
 	if ok {
 		tick, ok = nextTick(l.config.Calendar, state, l.schedules.began, time.Now().UnixMicro())
 	}
-	if !ok && !pending {
-		delete(l.schedules.due, state.Socket)
-		return
+	if tick.state, tick.pending = state, pending; ok || pending {
+		l.schedules.put(&tick)
+	} else {
+		l.schedules.remove(state.Socket)
 	}
-	tick.pending = pending
-	l.schedules.due[state.Socket] = &tick
 }
 
 // armSchedules sets the alarm for the first tick that is to come.
 func (l *leader) armSchedules(c actor.Context) {
-	first := time.Now().Add(clockLook)
-	idle := true
-	for _, tick := range l.schedules.due {
-		idle = idle && tick.pending
-		if at := alarmFor(tick.at); !tick.pending && at.Before(first) {
-			first = at
-		}
-	}
-	if !idle {
-		l.schedules.clock.Arm(l.system, c.Self(), first, &schedulesDue{})
+	if len(l.schedules.waiting) > 0 {
+		l.schedules.clock.Arm(l.system, c.Self(), alarmFor(l.schedules.waiting[0].at), &schedulesDue{})
 	}
 }
 
-// takeTicks proposes the ticks whose time has come, one at a time for each
-// schedule.
+// takeTicks proposes the ticks whose time has come, one at a time for each schedule.
 func (l *leader) takeTicks(c actor.Context) {
 	l.schedules.clock.Fired()
 	now := time.Now().UnixMicro()
-	for socket, tick := range l.schedules.due {
-		if tick.pending {
-			continue
-		}
+	if now < l.schedules.checked-clocksDiffer.Microseconds() { // the clock was set back
+		l.readSchedules(c)
+	}
+	l.schedules.checked = max(l.schedules.checked, now)
+	var due []dueTick
+	for len(l.schedules.waiting) > 0 && l.schedules.waiting[0].at <= now {
 		// The leader may have been stuck since this tick was chosen.
-		if fresh, ok := nextTick(l.config.Calendar, tick.state, l.schedules.began, now); ok {
-			*tick = fresh
-		}
-		if tick.at > now {
+		state := l.schedules.waiting[0].state
+		tick, ok := nextTick(l.config.Calendar, state, l.schedules.began, now)
+		if !ok {
+			l.schedules.remove(state.Socket)
 			continue
 		}
-		m := &messages.FireSchedule{Socket: socket, Since: tick.state.Since, Nominal: tick.nominal, CatchUp: tick.catchUp}
-		if tick.nominal == 0 {
-			m.Begins = now
-		} else {
-			m.Arguments, m.Misfit = l.config.Calendar.Arguments(socket, tick.state.Schedule, tick.nominal)
+		if tick.pending = tick.at <= now; tick.pending {
+			due = append(due, tick)
 		}
-		tick.pending = true
-		l.proposeTick(c, *tick, m)
+		l.schedules.put(&tick)
+	}
+	if p, self := l.Partition, c.Self(); len(due) > 0 {
+		l.system.Go(func() { // after a long outage, counting the missed ticks is slow
+			for _, tick := range due {
+				p.sendTick(self, tick, now)
+			}
+		})
 	}
 	l.armSchedules(c)
 }
 
-// proposeTick says with a tick how many before it were missed. After a long outage to count them
-// takes a while.
-func (l *leader) proposeTick(c actor.Context, tick dueTick, m *messages.FireSchedule) {
-	self := c.Self()
-	l.system.Go(func() {
-		if m.Begins == 0 {
-			m.Missed = l.config.Calendar.Count(tick.state.Schedule, tick.state.Since, tick.after, m.Nominal)
+// sendTick proposes a tick, and reports the outcome to the actor. After a failure, it pauses first.
+func (p *Partition) sendTick(self *actor.PID, tick dueTick, now int64) {
+	m := &messages.FireSchedule{Socket: tick.state.Socket, Since: tick.state.Since, Nominal: tick.nominal, CatchUp: tick.catchUp}
+	if tick.nominal == 0 {
+		m.Begins = now
+	} else {
+		m.Arguments, m.Misfit = p.config.Calendar.Arguments(m.Socket, tick.state.Schedule, tick.nominal)
+		m.Missed = p.config.Calendar.Count(tick.state.Schedule, tick.state.Since, tick.after, m.Nominal)
+	}
+	answered := func(result messages.Result, _ uint64, err error) {
+		taken, pause := &tickTaken{tick: m, err: err}, tickPause // it may be too early by the log's time
+		switch refusal := result.Reply.GetError(); {
+		case err != nil:
+			p.system.Log.Debug("cannot propose a schedule tick", "partition", p.config.ID, "socket", m.Socket, "error", err)
+		case refusal == nil:
+			p.system.Tell(self, taken)
+			return
+		case m.Begins > 0: // the network is below LevelRewound
+			taken.refused, pause = refusal.Err(), clockLook
+		default:
+			taken.refused = refusal.Err()
 		}
-		reply, _, err := l.propose(l.ctx, m)
-		if err != nil {
-			l.system.Log.Debug("cannot propose a schedule tick", "partition", l.config.ID, "socket", m.Socket, "error", err)
-			actors.Sleep(l.ctx, tickPause)
-		}
-		taken := &tickTaken{tick: m, err: err}
-		if reply.GetError() != nil {
-			taken.refused = reply.Error.Err()
-			pause := tickPause // it may be too early by the log's time
-			if m.Begins > 0 {
-				pause = clockLook // the network is below LevelRewound
-			}
-			actors.Sleep(l.ctx, pause)
-		}
-		l.system.Tell(self, taken)
-	})
+		p.system.TellAfter(pause, self, taken)
+	}
+	command, err := messages.NewCommand(m)
+	if err != nil {
+		answered(messages.Result{}, 0, err)
+		return
+	}
+	p.config.Group.Send(command, answered)
 }
 
 // tickTaken goes on with the next tick. One that was refused was chosen from
@@ -212,24 +197,22 @@ func (l *leader) tickTaken(c actor.Context, m *tickTaken) {
 	if tick == nil {
 		return
 	}
-	tick.pending = false
 	if m.err == nil && m.refused == nil && m.tick.Missed > 0 {
 		l.system.Log.Warn("schedule ticks were missed while the partition had no leader", "partition", l.config.ID, "socket", tick.state.Name, "missed", m.tick.Missed)
 	}
+	state := tick.state
 	switch {
 	case m.refused != nil:
-		l.system.Log.Debug("schedule tick was rejected", "partition", l.config.ID, "socket", tick.state.Name, "error", m.refused)
-		delete(l.schedules.due, m.tick.Socket)
+		l.system.Log.Debug("schedule tick was rejected", "partition", l.config.ID, "socket", state.Name, "error", m.refused)
+		fallthrough
+	case m.err == nil && (m.tick.Begins > 0 || m.tick.Nominal < state.Last): // the log's state has more than the last tick
+		l.schedules.remove(m.tick.Socket)
 		l.readSchedules(c)
 		return
-	case m.err == nil && (m.tick.Begins > 0 || m.tick.Nominal < tick.state.Last): // the log's state has more than the last tick
-		delete(l.schedules.due, m.tick.Socket)
-		l.readSchedules(c)
-		return
-	case m.err == nil && tick.state.Last < m.tick.Nominal:
-		state := proto.CloneOf(tick.state)
+	case m.err == nil && state.Last < m.tick.Nominal:
+		state = proto.CloneOf(state)
 		state.Last = m.tick.Nominal
-		l.scheduled(state)
 	}
+	l.plan(state, false)
 	l.armSchedules(c)
 }

@@ -50,6 +50,9 @@ type PartitionConfig struct {
 	Group    Group
 	State    State
 	Calendar Calendar
+	Planner  Planner // nil: named schedules do not tick
+	// Tunneled reports whether a node has joined by URL. It may be nil.
+	Tunneled func(messages.NodeID) bool
 }
 
 // Partition carries out what a partition decides, while this node's replica
@@ -60,6 +63,7 @@ type Partition struct {
 	pid     *actor.PID
 	leading atomic.Bool
 	waiters waiters
+	readers readers
 	counts  counts
 	tap     tap
 	// expiring has the sessions for which ExpireSlots is being proposed. It outlives the actor's
@@ -87,6 +91,7 @@ func NewPartition(s *actors.System, config PartitionConfig) (*Partition, error) 
 // Applied takes the effects of one log entry. It wakes the waiters itself, and
 // leaves the rest to the actor.
 func (p *Partition) Applied(_ uint64, results []messages.Result) {
+	p.readers.applied(results)
 	if !p.leading.Load() {
 		return
 	}

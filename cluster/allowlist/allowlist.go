@@ -42,8 +42,12 @@ type Server interface {
 	Resolve(ctx context.Context, group messages.GroupID, c *messages.Complete, processor, commit string) error
 	// SessionOf returns the session that is running a call, or "". The read is linearizable.
 	SessionOf(ctx context.Context, call messages.CallID) (string, error)
+	// Lease sends a query to a replica of the call's partition. If latest is set, the read is linearizable.
+	Lease(ctx context.Context, q *messages.LeaseQuery, latest bool) (*messages.LeaseStatus, error)
+	// ReceiptKeys returns the keys that verify receipts. The first one signs them.
+	ReceiptKeys() [][]byte
 	// AllowBlobs returns the blob of each handle's URL, if a call of the processor may name them all.
-	AllowBlobs(ctx context.Context, call messages.CallID, processor string, urls []string) ([]messages.Reference, error)
+	AllowBlobs(ctx context.Context, from messages.NodeID, call messages.CallID, processor string, urls []string) ([]messages.Reference, error)
 	// CheckManifest repeats the checks that a node makes on an app's manifest.
 	CheckManifest(m *messages.Manifest) error
 	// Secret returns the value of a secret, and Unseal decrypts other credentials.

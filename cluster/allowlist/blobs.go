@@ -37,8 +37,11 @@ func (l *List) allowBlobs(ctx context.Context, from peer.Worker, q *messages.All
 	if checkSession(from, session) != nil {
 		return nil, deny(op, "this node is not running the call")
 	}
-	refs, err := l.config.Server.AllowBlobs(ctx, call, q.Processor, q.Urls)
-	return messages.PackBlobs(refs), err
+	refs, err := l.config.Server.AllowBlobs(ctx, from.Node, call, q.Processor, q.Urls)
+	if !q.Receipts {
+		return messages.PackBlobs(refs), err
+	}
+	return encoded(&messages.AllowBlobsResponse{Blobs: messages.PackBlobs(refs), Receipts: l.issueReceipts(from.Node, call, refs)}, err)
 }
 
 // isArtifacts reports whether text is a JSON object of stored handles that is within the limits.

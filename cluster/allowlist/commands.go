@@ -37,13 +37,11 @@ func (l *List) propose(ctx context.Context, from peer.Worker, q *messages.Propos
 	case *messages.Revoke:
 		err = checkSession(from, m.Session)
 	case *messages.AppendItems:
-		if err = checkSession(from, m.Session); err == nil {
-			err = checkItems(m)
-		}
+		return encoded(l.appendItems(ctx, from, group, m, readReceipts(q.Receipts)))
 	case *messages.Complete:
-		return encoded(l.complete(ctx, from, group, m))
+		return encoded(l.complete(ctx, from, group, m, readReceipts(q.Receipts)))
 	case *messages.CompleteBatch:
-		return encoded(l.completeBatch(ctx, from, group, m))
+		return encoded(l.completeBatch(ctx, from, group, m, readReceipts(q.Receipts)))
 	case *messages.Report:
 		err = l.checkReport(from, m)
 	default:

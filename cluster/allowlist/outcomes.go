@@ -8,6 +8,7 @@ import (
 
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/slot"
 	"github.com/elasticcode/flow/messages"
@@ -16,8 +17,8 @@ import (
 // maxBatchBytes limits a batch of outcomes after its workflows are compiled, which makes them grow.
 const maxBatchBytes = 2 * messages.MaxInline
 
-func (l *List) complete(ctx context.Context, from peer.Worker, group messages.GroupID, m *messages.Complete) (*messages.ProposeResponse, error) {
-	if err := l.prepareOutcomes(ctx, from, group, m); err != nil {
+func (l *List) complete(ctx context.Context, from peer.Worker, group messages.GroupID, m *messages.Complete, presented receiptSet) (*messages.ProposeResponse, error) {
+	if err := l.prepareOutcomes(ctx, from, group, presented, m); err != nil {
 		return nil, err
 	}
 	return l.commit(ctx, group, m)
@@ -25,12 +26,12 @@ func (l *List) complete(ctx context.Context, from peer.Worker, group messages.Gr
 
 // completeBatch commits outcomes in order, in as few commands as their size allows. If one command
 // fails, the node sends the whole batch again, and the partition ignores what it has applied.
-func (l *List) completeBatch(ctx context.Context, from peer.Worker, group messages.GroupID, m *messages.CompleteBatch) (*messages.ProposeResponse, error) {
+func (l *List) completeBatch(ctx context.Context, from peer.Worker, group messages.GroupID, m *messages.CompleteBatch, presented receiptSet) (*messages.ProposeResponse, error) {
 	if n := len(m.Completes); n == 0 || n > messages.MaxCompletes {
 		return nil, deny("complete", "a batch must have 1 to %d attempts, not %d", messages.MaxCompletes, n)
 	}
 	m.Whole()
-	if err := l.prepareOutcomes(ctx, from, group, m.Completes...); err != nil {
+	if err := l.prepareOutcomes(ctx, from, group, presented, m.Completes...); err != nil {
 		return nil, err
 	}
 	replies := new(messages.Replies)
@@ -59,12 +60,17 @@ func (l *List) completeBatch(ctx context.Context, from peer.Worker, group messag
 // A partition starts a compiled workflow or a resolved request without checking any permission. So
 // a worker node sends what the function wrote, and this server resolves it. The account comes from
 // the lease that the partition has recorded, and not from anything that the node claims.
-func (l *List) prepareOutcomes(ctx context.Context, from peer.Worker, group messages.GroupID, all ...*messages.Complete) error {
+func (l *List) prepareOutcomes(ctx context.Context, from peer.Worker, group messages.GroupID, presented receiptSet, all ...*messages.Complete) error {
 	for _, c := range all {
 		if err := checkSession(from, c.Session); err != nil {
 			return err
 		}
 		sanitizeOutcome(c)
+		if err := l.checkReferences(ctx, from, group, messages.CallIDFrom(c.Call), c, presented); errors.Is(err, messages.Denied) {
+			release(c, "the outcome refers to data that was not uploaded for this call")
+		} else if err != nil {
+			return err
+		}
 	}
 	for _, c := range all {
 		if len(c.Workflow) == 0 && len(c.Changes.GetRequests()) == 0 {
@@ -84,13 +90,43 @@ func (l *List) prepareOutcomes(ctx context.Context, from peer.Worker, group mess
 		case errors.Is(err, messages.Denied): // the attempt is over, so the partition ignores the outcome
 			c.Workflow, c.Changes, err = nil, nil, nil
 		case err == nil:
-			err = l.config.Server.Resolve(ctx, group, c, processor, commit)
+			err = l.resolve(ctx, from, group, c, processor, commit)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// resolve resolves an outcome with the account of its processor. A processor that has left a restricted
+// pool has more permissions than before, which that pool's nodes must not use.
+func (l *List) resolve(ctx context.Context, from peer.Worker, group messages.GroupID, c *messages.Complete, processor, commit string) error {
+	left := false
+	err := l.withPool(from, func(view kv.View, pool Pool) error {
+		left = model.IsRestricted(view, pool.scheduler) && !pool.hasID(view, processor)
+		return nil
+	})
+	switch {
+	case err != nil:
+		return err
+	case left:
+		release(c, "the processor has left this node's restricted scheduler")
+		return nil
+	}
+	return l.config.Server.Resolve(ctx, group, c, processor, commit)
+}
+
+// release drops all values of an outcome. Unless the worker has crashed, the call is queued again
+// without using a retry.
+func release(c *messages.Complete, why string) {
+	bare := &messages.Complete{Session: c.Session, Slot: c.Slot, Call: c.Call, Attempt: c.Attempt, Jitter: c.Jitter, Started: max(c.Started, 1), Ended: c.Ended,
+		Outcome: messages.Outcome_RELEASED, Failure: &messages.Failure{Message: why}}
+	if c.Outcome == messages.Outcome_CRASH {
+		bare.Outcome = c.Outcome
+	}
+	proto.Reset(c)
+	proto.Merge(c, bare)
 }
 
 // leaseOf returns the processor and the commit of the attempt that an outcome ends.

@@ -1,6 +1,7 @@
 package allowlist
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -24,8 +25,8 @@ func (l *List) readIndex(ctx context.Context, _ peer.Worker, q *messages.ReadInd
 	return encoded(&messages.ReadIndexResponse{Index: index}, err)
 }
 
-// query allows a node to read a large value whose hash it knows, the journal of a durable call
-// that it is running, and the code that the calls of its pool's processors are pinned to.
+// query allows a node to read the large values and the journal of a call that it is running,
+// and the code that the calls of its pool's processors are pinned to.
 func (l *List) query(ctx context.Context, from peer.Worker, q *messages.QueryRequest) ([]byte, error) {
 	switch q.Query.(type) {
 	case *messages.QueryRequest_Pins:
@@ -45,18 +46,36 @@ func (l *List) query(ctx context.Context, from peer.Worker, q *messages.QueryReq
 		if n := q.GetChunks().GetCount(); n > cluster.MaxChunksPerQuery {
 			return nil, deny("read large value", "too many chunks in one query: %d (limit %d)", n, cluster.MaxChunksPerQuery)
 		}
-		return encoded(l.config.Replicas.Query(ctx, q))
-	case *messages.QueryRequest_Journal:
-		response, err := l.config.Replicas.Query(ctx, q)
-		if errors.Is(err, messages.Unavailable) || errors.Is(err, messages.NotLeader) {
+		var ref messages.Reference
+		copy(ref.Hash[:], q.GetChunks().GetHash())
+		if err := l.checkClaim(ctx, from, &messages.CallClaim{Call: q.GetChunks().GetCall()}, messages.GroupID(q.Group), []messages.Reference{ref}); err != nil {
 			return nil, err
 		}
-		if err != nil || checkSession(from, response.GetCall().GetSession()) != nil {
-			return nil, deny("get journal", "this node is not running the call") // another error could describe the call
-		}
-		return messages.Encode(response)
+		return encoded(l.config.Replicas.Query(ctx, q))
+	case *messages.QueryRequest_Journal:
+		return l.journal(ctx, from, q)
 	}
 	return nil, deny("query", "worker nodes are not allowed to send %T", q.Query)
+}
+
+// journal returns the journal of a call whose turn or step the node is running.
+func (l *List) journal(ctx context.Context, from peer.Worker, q *messages.QueryRequest) ([]byte, error) {
+	response, err := l.config.Replicas.Query(ctx, q)
+	session := response.GetCall().GetSession()
+	if err == nil && len(q.Step) > 0 {
+		var step *messages.QueryResponse
+		step, err = l.config.Replicas.Query(ctx, &messages.QueryRequest{Group: q.Group, Index: q.Index, Query: &messages.QueryRequest_Call{Call: &messages.CallQuery{Id: q.Step}}})
+		if session = ""; step.GetCall().GetKind().IsStep() && bytes.Equal(step.Call.Parent, response.GetCall().GetId()) {
+			session = step.Call.Session
+		}
+	}
+	if errors.Is(err, messages.Unavailable) || errors.Is(err, messages.NotLeader) {
+		return nil, err
+	}
+	if err != nil || checkSession(from, session) != nil {
+		return nil, deny("get journal", "this node is not running the call") // another error could describe the call
+	}
+	return messages.Encode(response)
 }
 
 func (l *List) view(ctx context.Context, from peer.Worker, q *messages.WorkerViewRequest) ([]byte, error) {
@@ -76,6 +95,9 @@ const maxAutomaticName = messages.MaxName - len("-1000000")
 // particular, a worker node has no owner, because the owner of a node has all permissions.
 func (l *List) announce(ctx context.Context, from peer.Worker, q *messages.NodeInfo) ([]byte, error) {
 	_, _, badAddress := net.SplitHostPort(q.PeerAddress)
+	if from.Tunneled { // servers must never dial an address that such a node has chosen
+		q.PeerAddress, badAddress = messages.TunnelAddress, nil
+	}
 	tooLong := func(s string) bool { return len(s) > messages.MaxName }
 	if badAddress != nil || q.Cpus > maxCPUs || slices.ContainsFunc([]string{q.Name, q.ApiAddress, q.PeerAddress, q.Version, q.Isolation}, tooLong) {
 		return nil, messages.Errorf(messages.Invalid, "add node", "", "the node's settings are invalid; check that its address is HOST:PORT, that --cpus is not too high, and that its name and addresses are at most %d bytes each", messages.MaxName)

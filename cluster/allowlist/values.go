@@ -33,12 +33,18 @@ func isOptionalJSON(text string) bool { return text == "" || isPlainJSON([]byte(
 // valuesOf returns all values in an outcome, except optional ones that are absent.
 func valuesOf(c *messages.Complete) [][]byte {
 	optional := [][]byte{c.Result, c.Output, c.Workflow, c.Changes.GetState()}
-	required := c.Changes.GetContinueAsNew().Values()
+	required := append(c.Changes.GetContinueAsNew().Values(), c.Changes.GetItems()...)
 	for _, r := range c.Routed {
 		required = append(required, r.Value)
 	}
 	for _, r := range c.Changes.GetRequests() {
 		optional, required = append(optional, r.Workflow), append(required, r.Arguments.Values()...)
+	}
+	for _, r := range c.Changes.GetReplies() {
+		optional = append(optional, r.Value)
+	}
+	for _, w := range c.Changes.GetAwaits() {
+		optional = append(optional, w.Question)
 	}
 	return append(required, slices.DeleteFunc(optional, func(text []byte) bool { return len(text) == 0 })...)
 }
@@ -57,6 +63,9 @@ func sanitizeOutcome(c *messages.Complete) {
 		c.Progress.Data = ""
 	}
 	sanitizeFailure(c.Failure, maxFailureDepth)
+	for _, r := range c.Changes.GetReplies() {
+		sanitizeFailure(r.Error, maxFailureDepth)
+	}
 }
 
 func sanitizeFailure(f *messages.Failure, depth int) {

@@ -85,10 +85,10 @@ func TestWorkerNodeStoresBlobsThroughAFullServer(t *testing.T) {
 		defer release()
 		client := &Client{Store: store, Dial: func(ctx context.Context) (net.Conn, error) {
 			here, there := net.Pipe()
-			go w.nodes["a"].ServeWorker(ctx, "worker", there)
+			go w.nodes["a"].ServeWorker(ctx, "worker", &fakeClaims{}, there)
 			return here, nil
 		}}
-		w.must(client.Bring(w.t.Context(), 1, []messages.Reference{r}))
+		w.must(client.Bring(w.t.Context(), nil, 1, []messages.Reference{r}))
 		synctest.Wait()
 		w.wantCopies("data", "b c")
 	})

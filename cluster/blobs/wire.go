@@ -24,6 +24,7 @@ const (
 	opRelay  = 5 // from a full server: a status, then opChunk requests, then opCommit, whose status precedes the hash
 	opChunk  = 6 // Size bytes follow; returns a status
 	opExist  = 7 // Size bytes of packed blobs follow; returns a byte for each, which is 1 if it has a file
+	opClaim  = 8 // from a worker node: a CallClaim of Size bytes follows; opCommit then also returns receipts
 )
 
 // maxExistBytes limits an opExist. A packed blob is a hash and a size.

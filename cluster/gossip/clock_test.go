@@ -37,7 +37,7 @@ func TestAClockThatIsOffIsFound(t *testing.T) {
 		ahead, known := m.ClockAhead()
 		return known && (ahead-want).Abs() < time.Second
 	}
-	for deadline := time.Now().Add(20 * time.Second); !near(a, 0) || !near(b, 5*time.Second) || !near(c, 0); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !near(a, 0) || !near(b, 5*time.Second) || !near(c, 0); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			for _, m := range []*Membership{a, b, c} {
 				t.Log(m.ClockAhead())
@@ -46,7 +46,7 @@ func TestAClockThatIsOffIsFound(t *testing.T) {
 		}
 	}
 	a.kill()
-	eventually(t, b, 20*time.Second, "a is gone", func(by map[string]Member) bool { return !by["a"].Alive })
+	eventually(t, b, time.Minute, "a is gone", func(by map[string]Member) bool { return !by["a"].Alive })
 	if _, known := b.ClockAhead(); known {
 		t.Error("two clocks are left, and one is found wrong")
 	}

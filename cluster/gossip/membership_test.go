@@ -63,6 +63,32 @@ func join(t *testing.T, m *Membership, to ...*Membership) {
 	}
 }
 
+// timedWait is like eventually, and also checks how long the wait took.
+type timedWait func(limit time.Duration, m *Membership, what string, want func(map[string]Member) bool)
+
+// promptly repeats a scenario until one run meets all its time limits. A busy machine delays some
+// runs, but a wait in the protocol would delay all of them.
+func promptly(t *testing.T, scenario func(*testing.T, timedWait)) {
+	t.Helper()
+	var late []string
+	for end := time.Now().Add(3 * time.Minute); time.Now().Before(end); {
+		late = nil
+		passed := t.Run("run", func(t *testing.T) {
+			scenario(t, func(limit time.Duration, m *Membership, what string, want func(map[string]Member) bool) {
+				t.Helper()
+				began := time.Now()
+				if eventually(t, m, time.Minute, what, want); time.Since(began) > limit {
+					late = append(late, what)
+				}
+			})
+		})
+		if !passed || late == nil {
+			return
+		}
+	}
+	t.Errorf("no run met its time limits; the last one missed %q", late)
+}
+
 // eventually waits until m's members satisfy want.
 func eventually(t *testing.T, m *Membership, limit time.Duration, what string, want func(map[string]Member) bool) {
 	t.Helper()
@@ -106,52 +132,58 @@ func alive(ids ...string) func(map[string]Member) bool {
 // from its own disk whom it belongs to, and must not be left to itself for long
 // after it has looked in vain elsewhere.
 func TestSeedsThatComeLaterAreJoinedAtOnce(t *testing.T) {
-	var seeds atomic.Pointer[[]string]
-	seeds.Store(&[]string{"127.0.0.1:1"})
-	a := start(t, "a", 1, "n", func(c *Config) { c.Seeds = func() []string { return *seeds.Load() } })
-	b := start(t, "b", 1, "n")
-	a.Seek()
-	seeds.Store(&[]string{b.Address()})
-	began := time.Now()
-	a.Seek()
-	eventually(t, b, 5*time.Second, "a has joined", alive("a", "b"))
-	t.Logf("joined after %v", time.Since(began))
+	promptly(t, func(t *testing.T, within timedWait) {
+		var seeds atomic.Pointer[[]string]
+		seeds.Store(&[]string{"127.0.0.1:1"})
+		a := start(t, "a", 1, "n", func(c *Config) { c.Seeds = func() []string { return *seeds.Load() } })
+		b := start(t, "b", 1, "n")
+		a.Seek()
+		seeds.Store(&[]string{b.Address()})
+		began := time.Now()
+		a.Seek()
+		eventually(t, b, time.Minute, "a has joined", alive("a", "b"))
+		t.Logf("joined after %v", time.Since(began))
 
-	b.kill()
-	eventually(t, a, 10*time.Second, "b is dead", alive("a"))
-	again := start(t, "b", 2, "n", func(c *Config) { _, port, _ := net.SplitHostPort(b.Address()); c.Port, _ = strconv.Atoi(port) })
-	eventually(t, a, time.Second, "b is found again without a word from it", alive("a", "b"))
-	eventually(t, again, time.Second, "both", alive("a", "b"))
+		b.kill()
+		eventually(t, a, time.Minute, "b is dead", alive("a"))
+		again := start(t, "b", 2, "n", func(c *Config) { _, port, _ := net.SplitHostPort(b.Address()); c.Port, _ = strconv.Atoi(port) })
+		within(time.Second, a, "b is found again without a word from it", alive("a", "b"))
+		within(time.Second, again, "both", alive("a", "b"))
+	})
 }
 
 func TestDeathIsSeenSoonAndReturnAtOnce(t *testing.T) {
-	a, b, c := start(t, "a", 1, "n"), start(t, "b", 1, "n"), start(t, "c", 1, "n")
-	join(t, b, a)
-	join(t, c, a)
-	for _, m := range []*Membership{a, b, c} {
-		eventually(t, m, 5*time.Second, "three members", alive("a", "b", "c"))
-	}
-	c.kill()
-	killed := time.Now()
-	for _, m := range []*Membership{a, b} {
-		eventually(t, m, 3*time.Second, "c is dead", alive("a", "b"))
-	}
-	t.Logf("the death was seen after %v", time.Since(killed))
+	promptly(t, func(t *testing.T, within timedWait) {
+		a, b, c := start(t, "a", 1, "n"), start(t, "b", 1, "n"), start(t, "c", 1, "n")
+		join(t, b, a)
+		join(t, c, a)
+		for _, m := range []*Membership{a, b, c} {
+			eventually(t, m, time.Minute, "three members", alive("a", "b", "c"))
+		}
+		c.kill()
+		killed := time.Now()
+		for _, m := range []*Membership{a, b} {
+			within(3*time.Second, m, "c is dead", alive("a", "b"))
+		}
+		t.Logf("the death was seen after %v", time.Since(killed))
 
-	b.kill()
-	again := start(t, "b", 2, "n") // before anybody has seen its death, at other ports
-	join(t, again, a)
-	eventually(t, a, time.Second, "b is back", func(by map[string]Member) bool {
-		return by["b"].Alive && by["b"].Info.GetBoot() == 2 && by["b"].Info.GetGossipAddress() == again.Address()
+		b.kill()
+		again := start(t, "b", 2, "n") // before anybody has seen its death, at other ports
+		join(t, again, a)
+		within(time.Second, a, "b is back", func(by map[string]Member) bool {
+			return by["b"].Alive && by["b"].Info.GetBoot() == 2 && by["b"].Info.GetGossipAddress() == again.Address()
+		})
 	})
 }
 
 func TestLeaveIsSeenAtOnce(t *testing.T) {
-	a, b := start(t, "a", 1, "n"), start(t, "b", 1, "n")
-	join(t, b, a)
-	eventually(t, a, 5*time.Second, "two members", alive("a", "b"))
-	b.Close()
-	eventually(t, a, time.Second, "b has left", alive("a"))
+	promptly(t, func(t *testing.T, within timedWait) {
+		a, b := start(t, "a", 1, "n"), start(t, "b", 1, "n")
+		join(t, b, a)
+		eventually(t, a, time.Minute, "two members", alive("a", "b"))
+		b.Close()
+		within(time.Second, a, "b has left", alive("a"))
+	})
 }
 
 func TestOtherNetworksAreRefusedBothWays(t *testing.T) {
@@ -184,7 +216,7 @@ func TestJoinerDoesNotBridgeTwoNetworks(t *testing.T) {
 	if err := joiner.Join(t.Context(), b.Address()); !errors.Is(err, messages.Denied) {
 		t.Errorf("the second network: %v", err)
 	}
-	eventually(t, a, 5*time.Second, "the joiner", alive("a", "j"))
+	eventually(t, a, time.Minute, "the joiner", alive("a", "j"))
 	if n := len(b.Members()); n != 1 {
 		t.Errorf("the other network has %d members", n)
 	}
@@ -202,8 +234,8 @@ func TestNetworkIsToldWhenItIsKnown(t *testing.T) {
 	if err := a.SetFeatureLevel(7); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, a, 5*time.Second, "the vote", func(by map[string]Member) bool { return by["b"].Vote == "a" && by["b"].Info.GetCpus() == 2 })
-	eventually(t, b, 5*time.Second, "the network", func(by map[string]Member) bool {
+	eventually(t, a, time.Minute, "the vote", func(by map[string]Member) bool { return by["b"].Vote == "a" && by["b"].Info.GetCpus() == 2 })
+	eventually(t, b, time.Minute, "the network", func(by map[string]Member) bool {
 		m := by["a"]
 		return m.NetworkID == "n" && m.FeatureLevel == 7 && m.Info.GetPeerAddress() == "127.0.0.1:9" && m.Info.GetGossipAddress() == a.Address()
 	})
@@ -215,7 +247,7 @@ func TestGossipKeys(t *testing.T) {
 	}
 	a, friend := start(t, "a", 1, "n", key(1)), start(t, "b", 1, "n", key(1))
 	join(t, friend, a)
-	eventually(t, a, 5*time.Second, "the friend", alive("a", "b"))
+	eventually(t, a, time.Minute, "the friend", alive("a", "b"))
 	for name, m := range map[string]*Membership{"other key": start(t, "c", 1, "n", key(2)), "no key": start(t, "d", 1, "n")} {
 		if err := m.Join(t.Context(), a.Address()); !errors.Is(err, messages.Denied) || !strings.Contains(err.Error(), "--key") {
 			t.Errorf("%s joins: %v", name, err)
@@ -235,7 +267,7 @@ func TestGossipKeys(t *testing.T) {
 func TestSeedsAreSought(t *testing.T) {
 	a := start(t, "a", 1, "n")
 	b := start(t, "b", 1, "n", func(c *Config) { c.Seeds = func() []string { return []string{a.Address()} } })
-	eventually(t, b, 5*time.Second, "the seed", alive("a", "b"))
+	eventually(t, b, time.Minute, "the seed", alive("a", "b"))
 }
 
 func TestDescriptionIsBounded(t *testing.T) {

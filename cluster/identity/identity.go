@@ -43,6 +43,9 @@ const (
 	lockFile = "lock"
 )
 
+// StandbyDir is the subdirectory in which a standby is stored until it is promoted.
+const StandbyDir = "standby"
+
 // Directory is a data directory that this process holds.
 type Directory struct {
 	path     string
@@ -58,6 +61,10 @@ func Open(path, name, newName string) (*Directory, error) {
 	const op = "open data directory"
 	_, err := os.Stat(path)
 	made := errors.Is(err, fs.ErrNotExist)
+	if holdsStandby(path) {
+		return nil, messages.Errorf(messages.Conflict, op, path, "the directory holds a standby that has not been promoted").
+			WithHint("promote it first: flow-node restore s3://BUCKET/PREFIX --identity FILE --data %s --promote", path)
+	}
 	if err := makeDurable(path); err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, path, "%v", err).WithHint("choose another directory with --data")
 	}
@@ -86,6 +93,12 @@ func Open(path, name, newName string) (*Directory, error) {
 		return nil, fmt.Errorf("%s %s: %w", op, path, err)
 	}
 	return d, nil
+}
+
+func holdsStandby(path string) bool {
+	_, noStandby := os.Stat(filepath.Join(path, StandbyDir, lockFile))
+	_, noIdentity := os.Stat(filepath.Join(path, file))
+	return noStandby == nil && noIdentity != nil
 }
 
 // Hold takes a data directory as it is, for as long as the file is open: no start is counted.

@@ -27,12 +27,17 @@ type conn struct {
 	group  messages.GroupID
 	once   sync.Once
 	err    error
+
+	tunneled bool // see tunnels.go
 }
 
 func (c *conn) Close() error {
 	c.once.Do(func() {
 		c.t.mu.Lock()
 		delete(c.t.conns, c)
+		if c.t.reverse[c.node] == c {
+			delete(c.t.reverse, c.node)
+		}
 		c.t.mu.Unlock()
 		c.err = c.Conn.Close()
 	})
@@ -61,8 +66,14 @@ func (t *Transport) dial(ctx context.Context, to messages.NodeID, u use, group m
 	if !ok {
 		return nil, messages.Errorf(messages.Unavailable, op, string(to), "no running node in the network has this ID")
 	}
+	if address == messages.TunnelAddress {
+		return nil, noTunnel(to)
+	}
 	subject := fmt.Sprintf("%s at %s", to, address)
-	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
+	if t.config.Tunneled {
+		subject = string(to)
+	}
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout(helloTimeout, t.config.Tunneled))
 	defer cancel()
 	raw, err := t.config.Network.Dial(ctx, address)
 	if err != nil {
@@ -91,7 +102,7 @@ func (t *Transport) dial(ctx context.Context, to messages.NodeID, u use, group m
 	} else if err != nil {
 		err = messages.Errorf(messages.Unavailable, op, subject, "no response to the handshake: %v", err)
 	}
-	c := &conn{Conn: raw, t: t, node: to, worker: worker, use: u, group: group}
+	c := &conn{Conn: raw, t: t, node: to, worker: worker, use: u, group: group, tunneled: t.config.Tunneled}
 	if err == nil && !t.register(c) {
 		err = messages.Errorf(messages.Unavailable, op, subject, "this node is stopping")
 	}
@@ -146,7 +157,7 @@ func (t *Transport) accept() {
 		select {
 		case handshakes <- struct{}{}:
 			t.running.Go(func() {
-				c, h := t.greet(raw)
+				c, h := t.greet(raw, false)
 				<-handshakes
 				if c != nil {
 					t.serve(c, h)
@@ -159,10 +170,10 @@ func (t *Transport) accept() {
 }
 
 // greet reads a hello and answers it. nil: refused.
-func (t *Transport) greet(raw net.Conn) (*conn, hello) {
+func (t *Transport) greet(raw net.Conn, tunneled bool) (*conn, hello) {
 	stop := context.AfterFunc(t.ctx, func() { raw.Close() })
 	defer stop()
-	raw.SetDeadline(time.Now().Add(helloTimeout))
+	raw.SetDeadline(time.Now().Add(handshakeTimeout(helloTimeout, tunneled)))
 	h, err := readHello(raw)
 	v, reason := welcome, ""
 	var other errVersion
@@ -174,24 +185,27 @@ func (t *Transport) greet(raw net.Conn) (*conn, hello) {
 		raw.Close()
 		return nil, h
 	case h.use == useJoin:
-		t.serveJoin(raw)
+		t.serveJoin(raw, tunneled)
 		return nil, h
 	case !isProven(raw, h.from):
 		t.config.Logger.Warn("rejected a peer whose certificate is for a different node", "claims", h.from, "remote", raw.RemoteAddr().String())
 		raw.Close()
 		return nil, h
+	case tunneled && !h.from.IsWorker():
+		v, reason = denied, "permission denied: only worker nodes can connect through a tunnel"
 	default:
-		t.contacted.Store(true)
+		t.contacted.CompareAndSwap(false, !tunneled)
 		v, reason = judge(h, t.config.Node, t.networkID(), t.config.Removed(h.from), t.layer(h.group) != nil)
 		if v == welcome || v == noReplica {
-			if err := t.judgeRole(raw, h); err != nil {
+			if err := t.judgeRole(raw, h, tunneled); err != nil {
 				v, reason = denied, err.Error()
 			}
 		}
 	}
-	c := &conn{Conn: raw, t: t, node: h.from, use: h.use, group: h.group}
+	c := &conn{Conn: raw, t: t, node: h.from, use: h.use, group: h.group, tunneled: tunneled}
 	if h.from.IsWorker() {
 		c.worker = workerOf(raw, h.from)
+		c.worker.Tunneled = tunneled
 	}
 	if v != welcome {
 		t.refused.log(t.config.Logger, "rejected a peer", h.from, v, reason)
@@ -218,6 +232,14 @@ func (t *Transport) serve(c *conn, h hello) {
 	}
 	if h.use == useMessages {
 		t.serveMessages(c)
+		return
+	}
+	if h.use == useRelay {
+		t.serveRelay(c)
+		return
+	}
+	if h.use == useReverse {
+		t.takeReverse(c)
 		return
 	}
 	if h.use == useStream {

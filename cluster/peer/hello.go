@@ -28,6 +28,8 @@ const (
 	useMessages use = 2 // requests and one-way messages
 	useJoin     use = 3 // the join handshake of a worker node; the hello names nobody and gets no verdict
 	useStream   use = 4 // a Stream of a worker node, whose number takes the place of the group
+	useRelay    use = 5 // a tunnel that one server passes to another; it contains a worker node's connection
+	useReverse  use = 6 // like useMessages, but the server sends the requests to the worker node that dialed
 )
 
 // hello says who dials, whom it believes to dial, and what for.
@@ -100,7 +102,7 @@ func readHello(r io.Reader) (h hello, err error) {
 		return h, errVersion(head[4])
 	}
 	h.use, h.group = use(head[5]), messages.GroupID(binary.BigEndian.Uint32(head[6:]))
-	if h.use < useRaft || h.use > useStream {
+	if h.use < useRaft || h.use > useReverse {
 		return h, fmt.Errorf("cannot read handshake: unknown connection type %d", h.use)
 	}
 	texts := make([]string, 3)

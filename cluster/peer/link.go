@@ -28,6 +28,8 @@ type link struct {
 	frames *queue
 	wake   chan struct{} // holds a token while somebody wants a connection
 
+	offered chan *conn // reverse connections of a worker node that cannot be dialed
+
 	mu      sync.Mutex
 	next    uint64             // id of the next request
 	waiting map[uint64]waiting // by request
@@ -57,7 +59,7 @@ func (t *Transport) link(to messages.NodeID) (*link, error) {
 	}
 	l, ok := t.links[to]
 	if !ok {
-		l = &link{t: t, to: to, frames: newQueue(), wake: make(chan struct{}, 1), waiting: map[uint64]waiting{}}
+		l = &link{t: t, to: to, frames: newQueue(), wake: make(chan struct{}, 1), offered: make(chan *conn), waiting: map[uint64]waiting{}}
 		l.ctx, l.end = context.WithCancel(t.ctx)
 		t.links[to] = l
 		t.running.Go(l.run)
@@ -213,6 +215,9 @@ func (l *link) run() {
 	for {
 		select {
 		case <-l.wake:
+		case c := <-l.offered:
+			l.useReverse(c)
+			continue
 		case <-l.ctx.Done():
 			l.fail(stopped, 0)
 			return
@@ -224,11 +229,16 @@ func (l *link) run() {
 			continue
 		}
 		delay = minRedial
-		l.t.notify(true, l.to)
-		l.use(c)
-		l.fail(messages.Errorf(messages.Unavailable, "wait for a response from node", string(l.to), "the connection was lost"), 0)
-		l.t.notify(false, l.to)
+		l.session(c)
 	}
+}
+
+// session uses a connection until it is lost, and then fails the pending requests.
+func (l *link) session(c *conn) {
+	l.t.notify(true, l.to)
+	l.use(c)
+	l.fail(messages.Errorf(messages.Unavailable, "wait for a response from node", string(l.to), "the connection was lost"), 0)
+	l.t.notify(false, l.to)
 }
 
 // fail gives everybody who waits the error, and forgets what was to be sent.

@@ -14,6 +14,9 @@ const probeGroup = copies - 1
 // responds there.
 func (t *Transport) Probe(ctx context.Context, to messages.NodeID, address string) error {
 	const op = "connect to peer port"
+	if address == messages.TunnelAddress {
+		return t.probeTunnel(ctx, to)
+	}
 	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
 	raw, err := t.config.Network.Dial(ctx, address)

@@ -32,6 +32,10 @@ type Config struct {
 	// removed itself. nil: nobody is.
 	OnRemoved func(by messages.NodeID)
 	Logger    *slog.Logger
+	// Tunneled is set on a worker node whose Network consists of tunnels.
+	Tunneled bool
+	// SecureTunnel adds the server's side of TLS to a tunnel. If it is nil, tunnels are closed.
+	SecureTunnel func(net.Conn) net.Conn
 }
 
 // Transport is a node's end of all its peer connections.
@@ -49,6 +53,8 @@ type Transport struct {
 	workers   atomic.Pointer[WorkerRules] // nil if worker nodes are denied
 	budget    workerBudget
 
+	tunnelHandshakes chan struct{} // a token for each tunnel that has not said hello yet
+
 	mu           sync.Mutex
 	network      string
 	handlers     map[Kind]Handler
@@ -56,6 +62,7 @@ type Transport struct {
 	links        map[messages.NodeID]*link
 	layers       map[messages.GroupID]*layer
 	conns        map[*conn]struct{}
+	reverse      map[messages.NodeID]*conn // the open reverse connections, which are also in conns
 	onConnect    []func(messages.NodeID)
 	onDisconnect []func(messages.NodeID)
 }
@@ -93,6 +100,9 @@ func New(config Config) (*Transport, error) {
 		links:    map[messages.NodeID]*link{},
 		layers:   map[messages.GroupID]*layer{},
 		conns:    map[*conn]struct{}{},
+		reverse:  map[messages.NodeID]*conn{},
+
+		tunnelHandshakes: make(chan struct{}, maxTunnelHandshakes),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.running.Go(t.accept)

@@ -48,7 +48,7 @@ func open(t *testing.T, b *book, node messages.NodeID, network string) *Transpor
 }
 
 func limited(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -154,7 +154,7 @@ func TestMessagesArriveInOrder(t *testing.T) {
 				if s != fmt.Sprint(i) {
 					t.Fatalf("to %s: message %d is %s", to.config.Node, i, s)
 				}
-			case <-time.After(10 * time.Second):
+			case <-time.After(time.Minute):
 				t.Fatalf("to %s: message %d did not arrive", to.config.Node, i)
 			}
 		}
@@ -208,14 +208,14 @@ func TestHandlerIsCancelledWhenTheRequesterGivesUp(t *testing.T) {
 		cancelled <- true
 		return nil, ctx.Err()
 	})
-	ctx, cancel := context.WithCancel(limited(t))
+	ctx, cancel := context.WithCancel(t.Context())
 	go func() { <-entered; cancel() }()
 	if _, err := a.Request(ctx, "c", echo, nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 	select {
 	case <-cancelled:
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Error("the handler goes on")
 	}
 }

@@ -15,6 +15,8 @@ import (
 type Worker struct {
 	Node  messages.NodeID
 	Token string // the ID of its join token; empty if it joined without one
+	// Tunneled is set if the connection has come through a tunnel. It is not part of the certificate.
+	Tunneled bool
 }
 
 // WorkerHandler is a Handler for the requests and messages of worker nodes.
@@ -74,9 +76,9 @@ func (t *Transport) admitWorker(w Worker) error {
 }
 
 // judgeRole returns an error if the role of the node that dials does not allow a connection.
-func (t *Transport) judgeRole(raw net.Conn, h hello) error {
+func (t *Transport) judgeRole(raw net.Conn, h hello, tunneled bool) error {
 	if !h.from.IsWorker() {
-		if h.use == useStream {
+		if h.use == useStream || h.use == useReverse {
 			return fmt.Errorf("permission denied: only worker nodes can open this type of connection (stream %d)", h.group)
 		}
 		return nil
@@ -86,7 +88,7 @@ func (t *Transport) judgeRole(raw net.Conn, h hello) error {
 		return err
 	}
 	rules := t.workers.Load()
-	if h.use == useMessages || h.use == useStream && rules.Streams[Stream(h.group)] != nil {
+	if h.use == useMessages || h.use == useReverse && tunneled || h.use == useStream && rules.Streams[Stream(h.group)] != nil {
 		return nil
 	}
 	err := messages.Errorf(messages.Denied, "connect", string(w.Node), "worker nodes are not allowed to open this type of connection (type %d, group %d)", h.use, h.group)
@@ -128,7 +130,7 @@ func (t *Transport) SweepWorkers() {
 		}
 	}
 	for node, l := range t.links {
-		if node.IsWorker() {
+		if node.IsWorker() && t.reverse[node] == nil { // a node opens its reverse connection before it is known
 			linked[node] = l
 		}
 	}
@@ -161,13 +163,14 @@ const joinTimeout = 5 * time.Second
 
 // DialJoin opens a connection for the join handshake with the server at a peer address.
 func DialJoin(ctx context.Context, network Network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
+	tunneled := address == messages.TunnelAddress
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout(helloTimeout, tunneled))
 	defer cancel()
 	c, err := network.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	_ = c.SetDeadline(time.Now().Add(joinTimeout)) // if this fails, so does the write
+	_ = c.SetDeadline(time.Now().Add(handshakeTimeout(joinTimeout, tunneled))) // if this fails, so does the write
 	if _, err := c.Write(hello{use: useJoin}.append(nil)); err != nil {
 		_ = c.Close()
 		return nil, err
@@ -176,10 +179,10 @@ func DialJoin(ctx context.Context, network Network, address string) (net.Conn, e
 }
 
 // serveJoin runs the join handshake and closes the connection.
-func (t *Transport) serveJoin(raw net.Conn) {
+func (t *Transport) serveJoin(raw net.Conn, tunneled bool) {
 	defer raw.Close()
-	if rules := t.workers.Load(); rules != nil && raw.SetDeadline(time.Now().Add(joinTimeout)) == nil {
-		ctx, cancel := context.WithTimeout(t.ctx, joinTimeout)
+	if rules := t.workers.Load(); rules != nil && raw.SetDeadline(time.Now().Add(handshakeTimeout(joinTimeout, tunneled))) == nil {
+		ctx, cancel := context.WithTimeout(t.ctx, handshakeTimeout(joinTimeout, tunneled))
 		defer cancel()
 		rules.Join(ctx, raw)
 	}

@@ -23,6 +23,12 @@ func (i *Identity) Network(over peer.Network) peer.Network {
 	}
 }
 
+// SecureTunnel returns a function that adds the server's side of Network's TLS to a connection.
+func (i *Identity) SecureTunnel() func(net.Conn) net.Conn {
+	config := i.Network(nil).(encrypted).server
+	return func(raw net.Conn) net.Conn { return conn{tls.Server(raw, config)} }
+}
+
 // nodeOf returns the peer's node ID, or an error if the authority did not sign its certificate.
 func (a *Authority) nodeOf(c tls.ConnectionState) (messages.NodeID, error) {
 	if len(c.PeerCertificates) == 0 {

@@ -53,7 +53,7 @@ func TestPeersNeedTheSameSecret(t *testing.T) {
 		"no secret":       {peer.TCP{}, false},
 	} {
 		b := begin(c.network, "b", a.Address())
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		answer, err := b.Request(ctx, "a", 7, []byte("from "))
 		cancel()
 		if (err == nil) != c.ok || c.ok && string(answer) != "from b" {

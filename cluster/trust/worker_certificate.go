@@ -96,6 +96,18 @@ func (i *Identity) accepted() []*Authority {
 	return append([]*Authority{i.authority}, i.also...)
 }
 
+// ReceiptKeys returns the keys of the receipts that servers issue to worker nodes, starting with the
+// one that signs. A nil Identity has one empty key, because its network authenticates nobody.
+func (i *Identity) ReceiptKeys() (keys [][]byte) {
+	if i == nil {
+		return [][]byte{nil}
+	}
+	for _, a := range i.accepted() {
+		keys = append(keys, a.secret.derive("worker receipts", 32))
+	}
+	return keys
+}
+
 // Epoch identifies the authorities that the node uses and accepts. It changes during a rotation,
 // which tells worker nodes to join again. It is empty for a nil Identity.
 func (i *Identity) Epoch() []byte {

@@ -39,6 +39,7 @@ type options struct {
 	buffered int            // calls in the mailbox for memory and restart
 	actors   int            // idle actors for memory and restart; 0 skips the measurement
 	sleepers int            // suspended calls, likewise
+	steps    int            // of each durable function in 'steps and items'
 	replayed int            // calls of the durable function that is replayed
 	celery   int            // tasks of each Celery load
 	builds   int            // of each cold environment
@@ -63,7 +64,7 @@ type options struct {
 
 const quickEach, quickBuffered, quickOverload = time.Second, 100_000, 5 * time.Second
 
-const quickMembers, quickReplayed, quickCelery, quickSubmitted = 5_000, 500, 1_000, 1_000
+const quickMembers, quickReplayed, quickCelery, quickSubmitted, quickSteps = 5_000, 500, 1_000, 1_000, 100
 
 func parse(args []string) (options, error) {
 	o := options{builds: 3}
@@ -74,13 +75,14 @@ func parse(args []string) (options, error) {
 	f.DurationVar(&o.each, "for", 5*time.Second, "duration of each load")
 	f.StringVar(&rates, "rates", "500,2000", "`calls` per second for the open loops")
 	f.IntVar(&o.inFlight, "inflight", 0, "measure only with this number of `calls` in flight")
-	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, 'at rest', 'actors and durable', 'another module', expressions, replay, celery, 'Celery costs', environment, 'blob array', 'blob file', fleet, finished, neighbours, burst, 'echo, one stream', 'workflows of three steps', 'watched map', 'Python program', 'Python client', 'Python options', 'Python spellings', 'Python memory', 'Python editions', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, backlog, plug, flowcli, commit")
+	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, 'at rest', 'actors and durable', 'another module', expressions, 'Kafka source', replay, 'steps and items', celery, 'Celery costs', environment, 'blob array', 'blob file', fleet, tunnel, finished, neighbours, burst, 'pinned async', 'echo, one stream', 'workflows of three steps', 'watched map', 'continuous backup', 'Python program', 'Python client', 'Python options', 'Python spellings', 'Python memory', 'Python editions', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, backlog, plug, flowcli, commit")
 	f.IntVar(&o.buffered, "buffered", 1_000_000, "number of queued calls when measuring memory and restart time")
 	f.IntVar(&o.actors, "actors", 0, "number of idle actors for 'at rest' to compare with the -buffered calls, e.g. 10000000")
 	f.IntVar(&o.sleepers, "suspended", 0, "number of suspended durable calls for 'at rest' to compare with the -buffered calls, e.g. 1000000")
+	f.IntVar(&o.steps, "steps", 500, "number of steps in each durable function for 'steps and items'")
 	f.IntVar(&o.replayed, "replayed", 10_000, "number of calls in the durable function for 'replay'")
 	f.IntVar(&o.celery, "celery", 10_000, "number of tasks in each load of 'celery' and 'Celery costs', a multiple of 100")
-	f.IntVar(&o.members, "members", 100_000, "members of the watched map")
+	f.IntVar(&o.members, "members", 100_000, "members of the watched map, and named schedules")
 	f.IntVar(&o.fleet, "fleet", 47, "number of nodes besides the three servers in 'fleet'")
 	f.DurationVar(&o.overload, "overload", time.Minute, "duration of the overload, at three times the node's capacity")
 	f.StringVar(&sockets, "sockets", "10,1000", "numbers of `sockets` to measure with, e.g. 10,1000,100000")
@@ -110,7 +112,10 @@ func parse(args []string) (options, error) {
 		o.each, o.buffered, o.overload = quickEach, quickBuffered, quickOverload
 		o.members, o.replayed = min(o.members, quickMembers), min(o.replayed, quickReplayed)
 		o.celery, o.builds = min(o.celery, quickCelery), 1
-		o.submitted = min(o.submitted, quickSubmitted)
+		o.submitted, o.steps = min(o.submitted, quickSubmitted), min(o.steps, quickSteps)
+	}
+	if o.steps < 1 {
+		return o, fmt.Errorf("-steps %d: the number of steps must be positive", o.steps)
 	}
 	if o.submitted < 1 {
 		return o, fmt.Errorf("-submitted %d: the number of calls must be positive", o.submitted)
@@ -217,7 +222,7 @@ func run(ctx context.Context, o options, to io.Writer) (err error) {
 		return pairs(ctx, o, dir, to)
 	}
 	r := newReport(ctx)
-	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, neighbours, watchedMap, burst, durableLoads, otherModule, expressionLoads, replay, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
+	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, neighbours, watchedMap, continuousBackup, namedSchedules, burst, pinnedCalls, durableLoads, otherModule, expressionLoads, kafkaSource, replay, stepLoads, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, tunnelLoads, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
 		if err := measure(ctx, o, dir, r); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/client"
@@ -180,7 +181,7 @@ func (w *network) call(ctx context.Context, c *client.Client, socket string) err
 // judge says whether a call came back as it must.
 func judge(socket string, call *messages.CallInfo) error {
 	want := payload // of the sockets that echo
-	if socket == socketPython || socket == socketNodeJS {
+	if strings.HasPrefix(socket, socketPython) || socket == socketNodeJS {
 		want = answer
 	}
 	if call.GetState() != "finished" || call.GetResult() != want {

@@ -38,6 +38,8 @@ automatically. If you try to add one, flowcli prints what to do instead.`)
 			add.AddCommand(newAddJoinToken(c, t))
 		case messages.Kind_KIND_SECRET:
 			add.AddCommand(newAddSecret(c, t))
+		case messages.Kind_KIND_SOURCE:
+			add.AddCommand(newAddSource(c, t))
 		default:
 			add.AddCommand(newAddObject(c, t))
 		}

@@ -86,7 +86,8 @@ func (c *cli) answers(cmd *cobra.Command, accepted string, fill func(request *me
 	}
 }
 
-// onlyEvent returns the one event that a workflow is waiting for, at path if that is set.
+// onlyEvent returns the one event that a workflow is waiting for, at path if that is set. An event to
+// which a function replies is a message, and not an approval.
 func onlyEvent(cmd *cobra.Command, net *client.Client, id, path string) (string, error) {
 	call, err := net.GetCall(cmd.Context(), id, false)
 	if err != nil {
@@ -94,7 +95,7 @@ func onlyEvent(cmd *cobra.Command, net *client.Client, id, path string) (string,
 	}
 	var events []string
 	for _, e := range call.Awaits {
-		if (path == "" || e.Path == path) && !slices.Contains(events, e.Event) {
+		if (path == "" || e.Path == path) && !e.Replies && !slices.Contains(events, e.Event) {
 			events = append(events, e.Event)
 		}
 	}

@@ -53,6 +53,8 @@ With --follow, the command runs until you stop it. It appends committed changes 
 second and starts a new full backup every day. If all nodes fail, you lose only seconds
 of data. "flow-node restore DIR --at TIME" restores to any point in time.
 
+To have the network back itself up to S3 instead, see --backup-to of "flowcli update network".
+
 A backup contains all arguments, results and credentials, so store it securely.
 
 To create a node's data directory from a backup, run "flow-node restore FILE --data DIR".`,
@@ -64,6 +66,10 @@ flowcli backup - | age -r age1… > flow.age`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "missing destination").WithHint("pass a file, a directory, or - for stdout: flowcli backup FILE")
+			}
+			if strings.HasPrefix(args[0], "s3://") {
+				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "this command writes only to files").
+					WithHint("the network itself backs up to S3: flowcli update network --backup-to URL --backup-recipient KEY")
 			}
 			many := cmd.Flags().Changed("keep")
 			if many && keep < 1 {

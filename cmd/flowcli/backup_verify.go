@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,19 +16,30 @@ import (
 
 // newVerify returns the command that checks whether a backup can be restored.
 func newVerify(c *cli) *cobra.Command {
-	return &cobra.Command{
-		Use:   "verify FILE|-",
+	var identity string
+	cmd := &cobra.Command{
+		Use:   "verify FILE|URL|-",
 		Short: "Verify a backup with a test restore",
 		Long: `Verify a backup with a test restore.
 
 The backup is restored into a temporary directory under TMPDIR, which is deleted
 afterwards. Replaying each entry must produce the same state as on the original nodes,
-and the restored data must pass all consistency checks. No running network is needed.`,
-		Example: "flowcli backup verify /backup/flow/flow-20261220-030000.000.flowbak",
-		Args:    atMostOne,
+and the restored data must pass all consistency checks. No running network is needed.
+
+For a continuous backup at an s3:// URL, the command also reads every object that a
+restore to an earlier time would need. Credentials come from the AWS_* variables.`,
+		Example: `flowcli backup verify /backup/flow/flow-20261220-030000.000.flowbak
+flowcli backup verify s3://bucket/flow --identity key.txt`,
+		Args: atMostOne,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "missing backup file")
+			}
+			if strings.HasPrefix(args[0], "s3://") {
+				return c.verifyBucket(cmd.Context(), args[0], identity)
+			}
+			if identity != "" {
+				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--identity", "this flag needs a backup at an s3:// address").WithHint("decrypt a file with: age -d -i KEYFILE FILE | flowcli backup verify -")
 			}
 			v, err := c.verify(args[0])
 			if err != nil {
@@ -42,6 +54,8 @@ and the restored data must pass all consistency checks. No running network is ne
 			return err
 		},
 	}
+	cmd.Flags().StringVar(&identity, "identity", "", "file with the age private keys that decrypt a backup in S3")
+	return cmd
 }
 
 func (c *cli) verify(name string) (restore.Verified, error) {

@@ -125,8 +125,14 @@ func isOnError(call *messages.CallInfo) bool {
 	return err == nil && messages.StepID(parent, 0, 0, parent.Partition()).String() == call.Id
 }
 
-// lastCall returns the latest call that the user submitted. It skips calls created by plugs, steps and
-// functions.
+// isRedrive reports whether a call was created by retrying its parent, from whose ID its own is derived.
+func isRedrive(call *messages.CallInfo) bool {
+	id, err := messages.ParseCallID(call.Id)
+	return err == nil && messages.DeriveCallID(call.Parent, "redrive", 1, id.Partition()) == id
+}
+
+// lastCall returns the latest call that the user submitted or retried. It skips calls created by plugs,
+// steps and functions.
 func (c *cli) lastCall(ctx context.Context, net *client.Client, onlyWorkflows bool) (string, error) {
 	owner, err := c.sender(ctx)
 	if err != nil {
@@ -136,8 +142,11 @@ func (c *cli) lastCall(ctx context.Context, net *client.Client, onlyWorkflows bo
 		if call.Owner != owner || call.Flowparent != "" || call.Plug != "" || call.Tick != 0 || isOnError(call) {
 			return false
 		}
-		if call.Parent == "" || !call.IsWorkflow && !call.Kind.Durable() {
-			return call.Parent == ""
+		if call.Parent == "" || isRedrive(call) {
+			return true
+		}
+		if !call.IsWorkflow && !call.Kind.Durable() {
+			return false
 		}
 		parent, err := net.GetCall(ctx, call.Parent, false) // a function that submitted it, or the workflow that it reruns
 		return err == nil && (parent.IsWorkflow || call.Kind.Durable() && parent.Socket == call.Socket)

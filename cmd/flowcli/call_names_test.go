@@ -42,6 +42,18 @@ func TestLastSelectsUsersLatestCall(t *testing.T) {
 	complains(t, s.run("task", "result", "last"), 3, "flowcli ls calls")
 }
 
+// A retry has the failed call as its parent, as does a call that the failed function submitted.
+func TestLastSelectsARetry(t *testing.T) {
+	f := callsIn("failed", "finished", "finished")
+	for i, c := range f.calls {
+		c.Owner, c.Received = "joe", int64(i)
+	}
+	failed, retry, child := f.calls[0], f.calls[1], f.calls[2]
+	retry.Id, retry.Parent, child.Parent = messages.DeriveCallID(failed.Id, "redrive", 1, 2).String(), failed.Id, failed.Id
+	s := newShell(t, f)
+	wants(t, s.run("task", "result", "last"), 0, *retry.Result+"\n")
+}
+
 // Map members and on_error handlers are newer workflows, and must be skipped.
 func TestLastSkipsChildWorkflows(t *testing.T) {
 	f := callsIn("failed", "finished", "finished")

@@ -38,7 +38,7 @@ func callDocument(c *messages.CallInfo) document.Object {
 	if c.Kind != messages.FunctionKind_FUNCTION_PLAIN {
 		d = append(d, document.Member{Name: "kind", Value: c.Kind.Word()})
 	}
-	for _, m := range [][2]string{{"held", c.Held}, {"not_before", clock(c.NotBefore)}, {"mailbox_key", c.MailboxKey}, {"leader", c.Leader}, {"stalled", c.Stalled}} {
+	for _, m := range [][2]string{{"held", c.Held}, {"not_before", clock(c.NotBefore)}, {"mailbox_key", c.MailboxKey}, {"leader", c.Leader}, {"stalled", c.Stalled}, {"step_name", c.StepName}} {
 		if m[1] != "" {
 			d = append(d, document.Member{Name: m[0], Value: m[1]})
 		}
@@ -46,7 +46,7 @@ func callDocument(c *messages.CallInfo) document.Object {
 	if c.Kind.Durable() {
 		d = append(d, document.Member{Name: "paused", Value: c.Paused})
 	}
-	if c.Kind == messages.FunctionKind_FUNCTION_GENERATOR {
+	if c.Kind == messages.FunctionKind_FUNCTION_GENERATOR || c.Items > 0 {
 		d = append(d, document.Member{Name: "items", Value: c.Items})
 	}
 	if len(c.Tags) > 0 {

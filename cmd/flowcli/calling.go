@@ -183,7 +183,7 @@ func (c *cli) ended(call *messages.CallInfo) error {
 		return goingOn(call, callFailed{call})
 	case c.structured() || call.Result == nil:
 		return nil
-	case call.Kind == messages.FunctionKind_FUNCTION_GENERATOR && call.GetResult() == "null": // its items are the output
+	case (call.Kind == messages.FunctionKind_FUNCTION_GENERATOR || call.Items > 0) && call.GetResult() == "null": // its items are the output
 		return nil
 	}
 	return c.result(call.GetResult())

@@ -95,12 +95,13 @@ func grow(calls []*messages.CallInfo, of *messages.CallInfo, whole bool) (roots 
 	return roots
 }
 
-// treeLabel is a call's socket, and its state unless all went well.
+// treeLabel is a call's socket or a step's name, and its state unless all went well.
 func treeLabel(call *messages.CallInfo) string {
+	name := firstOf(call.StepName, call.Socket)
 	if state := stateOf(call); state != "" && state != "finished" {
-		return call.Socket + ": " + state
+		return name + ": " + state
 	}
-	return call.Socket
+	return name
 }
 
 // How much of a tree is drawn: no screen shows more, and the time that drawing takes

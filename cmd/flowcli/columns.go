@@ -195,6 +195,9 @@ func commitOf(o *messages.Object) string {
 	if p.GetServing() == nil {
 		return short(p.GetResolvedCommit())
 	}
+	if state := p.CanaryRun.GetState(); state == messages.CanaryRunning || state == messages.CanaryRejected {
+		return short(p.Serving.Commit) + ", " + state + " canary " + short(p.GetResolvedCommit())
+	}
 	return short(p.Serving.Commit) + ", next " + short(p.GetResolvedCommit())
 }
 

@@ -16,6 +16,9 @@ type coming struct {
 	net       *client.Client
 	processor string
 	terse     bool // of the way there, only a lack of CPUs is told
+
+	commit      string // that the caller has deployed, if it is known
+	untilCanary bool   // a running canary also ends the wait
 }
 
 // errCanRun ends a watch whose purpose is reached.
@@ -29,10 +32,17 @@ func (p coming) wait(ctx context.Context) error {
 	see := func(r *messages.ObjectResponse) error {
 		o := r.Object
 		failed := o.Status == "failed" || updateFailed(r)
+		canary := o.GetProcessor().GetCanaryRun().GetState() == messages.CanaryRunning
+		if canary && p.untilCanary {
+			return errCanRun
+		}
 		if now := progress(o); now != told && !failed {
 			told = now
 			if !p.terse {
 				p.c.notef("processor %s: %s", name, now)
+			}
+			if canary && o.Status == "running" {
+				p.c.notef("waiting for the verdict, which does not need this command; to see the counts, run: flowcli explain processor %s", name)
 			}
 			if strings.HasPrefix(o.Message, noCPU) {
 				p.c.tellLack(ctx, o)
@@ -40,6 +50,8 @@ func (p coming) wait(ctx context.Context) error {
 		}
 		switch {
 		case failed:
+			return processorFailed{o}
+		case p.commit != "" && o.GetProcessor().GetRolledBack() && o.GetProcessor().ResolvedCommit != p.commit:
 			return processorFailed{o}
 		case o.Status == "running" && o.GetProcessor().GetServing() == nil:
 			if done, err := appOutcome(r); !done {
@@ -91,7 +103,10 @@ func (p coming) tellMissing(deployments []*messages.Object) {
 // updateFailed says that new code was tried wherever it was to be, and does
 // not start; what ran before runs on.
 func updateFailed(r *messages.ObjectResponse) bool {
-	failed := false
+	failed := r.Object.GetProcessor().GetCanaryRun().GetState() == messages.CanaryRejected
+	if failed {
+		return true
+	}
 	for _, o := range r.Related {
 		if d := o.GetDeployment(); d != nil {
 			if d.NextStatus != "failed" {
@@ -157,6 +172,9 @@ const andCommit = " and commit the change"
 type processorFailed struct{ processor *messages.Object }
 
 func (f processorFailed) Error() string {
+	if p := f.processor.GetProcessor(); p.GetRolledBack() && p.GetServing() == nil && f.processor.Status != "failed" {
+		return fmt.Sprintf("the update of processor %s was ended by a rollback", f.processor.Name)
+	}
 	what := fmt.Sprintf("processor %s failed", f.processor.GetName())
 	if serving := f.processor.GetProcessor().GetServing(); serving != nil {
 		what = fmt.Sprintf("the update of processor %s failed, so the previous code is still running", f.processor.GetName())

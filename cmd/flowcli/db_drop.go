@@ -14,7 +14,7 @@ import (
 
 // droppedKinds are the kinds that `db drop` deletes atomically. Secrets are deleted afterwards, because
 // compose files cannot contain them.
-var droppedKinds = []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_PLUG, messages.Kind_KIND_SOCKET,
+var droppedKinds = []messages.Kind{messages.Kind_KIND_SOURCE, messages.Kind_KIND_SINK, messages.Kind_KIND_PLUG, messages.Kind_KIND_SOCKET,
 	messages.Kind_KIND_PROCESSOR, messages.Kind_KIND_QUEUE, messages.Kind_KIND_SCHEDULER}
 
 // newDrop returns a command that deletes all user-created objects. The user confirms with the network's
@@ -85,8 +85,8 @@ func (c *cli) dropAll(ctx context.Context, net *client.Client) error {
 	return nil
 }
 
-// secretsToDrop returns the secrets that no listed repository uses. It checks the permission to delete
-// each one, so that a denial comes before any deletion.
+// secretsToDrop returns the secrets that the network itself does not use. It checks the permission to
+// delete each one, so that a denial comes before any deletion.
 func (c *cli) secretsToDrop(ctx context.Context, net *client.Client, all []string) (names []string, err error) {
 	if len(all) == 0 {
 		return nil, nil
@@ -98,6 +98,10 @@ func (c *cli) secretsToDrop(ctx context.Context, net *client.Client, all []strin
 	for _, name := range all {
 		if slices.ContainsFunc(network.GetNetwork().GetRepositories(), func(r *messages.Repository) bool { return r.Secret == name }) {
 			c.notef("kept secret %s because a repository uses it (see flowcli ls repositories)", name)
+			continue
+		}
+		if n := network.GetNetwork(); slices.Contains([]string{n.GetBackupSecret(), n.GetBlobSecret(), n.GetOidc().GetSecret()}, name) {
+			c.notef("kept secret %s because the network's settings use it", name)
 			continue
 		}
 		if err := mayDrop(ctx, net, "DELETE_SECRET", name); err != nil {

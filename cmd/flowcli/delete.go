@@ -64,9 +64,9 @@ func newDeleteObject(c *cli, t thing) *cobra.Command {
 	if t.kind == messages.Kind_KIND_USER {
 		cmd.Long = `Delete a user and their tokens.
 
-If the user has plugs, schedules, sinks or running workflows, the command lists them and
+If the user has plugs, schedules, sources, sinks or running workflows, the command lists them and
 fails. In that case, use --new-owner, --force or both.`
-		forced = "delete the user even if they have running workflows, plugs, sinks or schedules. The workflows are cancelled. Without --new-owner, the plugs and sinks are deleted and the schedules are paused"
+		forced = "delete the user even if they have running workflows, plugs, sources, sinks or schedules. The workflows are cancelled. Without --new-owner, the plugs, sources and sinks are deleted and the schedules are paused"
 		cmd.Flags().StringVar(newOwner, "new-owner", "", "transfer the user's objects to this user (admins only)")
 	}
 	force := cmd.Flags().Bool("force", false, forced)

@@ -62,7 +62,7 @@ func writeManual(root *cobra.Command) string {
 	b.WriteString("- In a terminal, `agent start` starts a node, unless one is already running on this machine.\n")
 	b.WriteString("- `worker` lists workers. `scheduler` has the subcommands `ls`, `add`, `update` and `delete`.\n")
 	b.WriteString("- `db json` prints all objects.\n")
-	b.WriteString("- `db drop --yes NETWORK` and `db rebuild --yes NETWORK` delete all objects except nodes, users,\n  roles and the secrets of listed repositories. Completed calls remain until their retention\n")
+	b.WriteString("- `db drop --yes NETWORK` and `db rebuild --yes NETWORK` delete all objects except nodes, users,\n  roles and the secrets that the network uses. Completed calls remain until their retention\n")
 	b.WriteString("  expires. You need permission to delete each object, and flowcli also checks for `DB_DROP`.\n")
 	return b.String()
 }
@@ -130,7 +130,7 @@ func writeManualOf(b *strings.Builder, cmd *cobra.Command) {
 	if long == "" {
 		long = cmd.Short + "."
 	}
-	fmt.Fprintf(b, "%s\n\n```\n%s\n", long, usageLine(cmd))
+	fmt.Fprintf(b, "%s\n\n```\n%s\n", fenceIndented(long), usageLine(cmd))
 	for _, group := range flagGroups(cmd) {
 		if group.title != generalOptions {
 			fmt.Fprintf(b, "\n%s:", group.title)
@@ -153,6 +153,18 @@ func writeManualOf(b *strings.Builder, cmd *cobra.Command) {
 	if cmd.Example != "" {
 		fmt.Fprintf(b, "\n```bash\n%s\n```\n", cmd.Example)
 	}
+}
+
+// fenceIndented turns the indented paragraphs of a help text into code blocks, because Markdown
+// would join their lines.
+func fenceIndented(help string) string {
+	paragraphs := strings.Split(help, "\n\n")
+	for i, paragraph := range paragraphs {
+		if strings.HasPrefix(paragraph, "  ") {
+			paragraphs[i] = "```text" + strings.ReplaceAll("\n"+paragraph, "\n  ", "\n") + "\n```"
+		}
+	}
+	return strings.Join(paragraphs, "\n\n")
 }
 
 // everyCommand are all commands that help shows, parents before children.

@@ -18,7 +18,7 @@ import (
 // or secrets.
 var bundled = []string{
 	"doctor", "network", "network -o json", "ls nodes -o json", "ls slots", "ls processors -o json", "ls sockets -o json", "ls queues", "ls gates",
-	"ls schedules", "ls sinks", "ls dead --summary -o json", "ls audit",
+	"ls schedules", "ls sources", "ls sinks", "ls dead --summary -o json", "ls audit",
 }
 
 // bundle writes a support bundle to a new file, with one entry for each command.

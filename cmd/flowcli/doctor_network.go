@@ -66,8 +66,12 @@ func examineNetwork(say wording, info *messages.NetworkInfo, now time.Time) (fin
 	if info.BackupAt > 0 {
 		backup = now.Sub(time.UnixMicro(info.BackupAt)).Round(time.Minute).String() + " old"
 	}
-	add("backup", now.Sub(time.UnixMicro(info.BackupAt)) > oldBackup, healthWarn, backup, say("create a backup, ideally daily: flowcli backup FILE", "make one, best each day: flowcli backup FILE"))
-	if info.Paused {
+	if info.Backup != nil {
+		findings = append(findings, examineBackup(info.Backup, now)...)
+	} else {
+		add("backup", now.Sub(time.UnixMicro(info.BackupAt)) > oldBackup, healthWarn, backup, say("create a backup, ideally daily: flowcli backup FILE", "make one, best each day: flowcli backup FILE"))
+	}
+	if info.Paused && info.Backup.GetSupersededBy() == "" { // a superseded network must stay paused
 		add("network", true, healthFail, say("paused, so no calls run", "it is paused: nothing runs"), "flowcli network resume")
 	}
 	return findings

@@ -252,10 +252,13 @@ func (c *cli) upgradeMany(ctx context.Context, net *client.Client, wanted *callQ
 	return err
 }
 
-// printItems prints a generator's items that have not been printed yet, until the call completes. It
-// does nothing for other calls, or for structured output.
+// printItems prints the items that have not been printed yet. For a generator, it continues until the
+// call completes. Other calls may wait for the user, who must be told so. It does nothing for structured output.
 func (w *waiting) printItems(ctx context.Context, call *messages.CallInfo) error {
-	if call.GetKind() != messages.FunctionKind_FUNCTION_GENERATOR || w.c.structured() {
+	hasMore := func() bool {
+		return call.GetKind() == messages.FunctionKind_FUNCTION_GENERATOR || w.items < call.GetItems()
+	}
+	if !hasMore() || w.c.structured() {
 		return nil
 	}
 	for item, err := range w.net.Items(ctx, call.Id, w.items) {
@@ -265,7 +268,9 @@ func (w *waiting) printItems(ctx context.Context, call *messages.CallInfo) error
 		if err != nil {
 			return err
 		}
-		w.items++
+		if w.items++; !hasMore() {
+			break
+		}
 	}
 	return nil
 }

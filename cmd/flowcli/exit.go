@@ -27,7 +27,7 @@ var exits = []struct {
 	{8, []messages.KindError{messages.Exhausted}, "a limit was reached, such as a full mailbox or disk"},
 	{9, nil, "internal error in flowcli or the network"},
 	{10, []messages.KindError{messages.Gone}, "the call has completed and its record was deleted; it is not run again"},
-	{11, nil, "--check or doctor found something that needs action"},
+	{11, nil, "check, --check or doctor found something that needs action"},
 	{130, nil, "interrupted"},
 }
 

@@ -14,7 +14,7 @@ import (
 
 // newExplain is the verb that says why.
 func newExplain(c *cli) *cobra.Command {
-	return verbOf("explain", "Explain an object's state", "Explain the state of a call, a processor or a sink.", newExplainCall(c), newExplainProcessor(c), newExplainSink(c))
+	return verbOf("explain", "Explain an object's state", "Explain the state of a call, a processor, a source or a sink.", newExplainCall(c), newExplainProcessor(c), newExplainSource(c), newExplainSink(c))
 }
 
 func newExplainCall(c *cli) *cobra.Command {

@@ -57,6 +57,7 @@ type diagnosis struct {
 	processor *messages.Object
 	cause     string             // why it has no slots, or update_failed
 	placed    []*messages.Object // its deployments
+	canary    *messages.CanaryCounts
 	at        *activity
 	now       *processorActivity
 	why       *messages.Explanation // why the oldest call is waiting; nil if no call is
@@ -79,7 +80,7 @@ func (c *cli) diagnosisOf(ctx context.Context, net *client.Client, name string) 
 	if err != nil {
 		return nil, err
 	}
-	s := &diagnosis{say: c.say, processor: found.Object, cause: found.Cause}
+	s := &diagnosis{say: c.say, processor: found.Object, cause: found.Cause, canary: found.Canary}
 	for _, o := range found.Related {
 		if o.GetDeployment() != nil {
 			s.placed = append(s.placed, o)
@@ -196,7 +197,7 @@ func (s *diagnosis) lines() (lines [][2]string) {
 			add(s.say("fix", "do"), "%s", other.fix)
 		}
 	}
-	return lines
+	return append(lines, s.rolloutLines()...)
 }
 
 // warning is a problem that does not stop calls from running.
@@ -306,5 +307,5 @@ func (s *diagnosis) document() document.Object {
 	if s.at.hasSlots {
 		d[6].Value, d[7].Value = s.now.running, workers
 	}
-	return d
+	return append(d, s.rolloutMembers()...)
 }

@@ -53,7 +53,7 @@ const (
 	asRepository        // the address of a git repository
 	asRequirements      // the name of a requirements.txt, here or in the repository
 	asChoice            // one of a few words
-	asWords             // words parted by commas; none: an empty text
+	asWords             // a list, comma-separated or repeated
 	asPairs             // KEY=VALUE, repeatable
 	asResources         // NAME=AMOUNT, comma-separated or repeated
 	asEndpoint          // an HTTP path

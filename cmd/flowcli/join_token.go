@@ -24,7 +24,7 @@ func newAddJoinToken(c *cli, t thing) *cobra.Command {
 	cmd := addCommand(c, t)
 	cmd.Short = "Create a token that lets worker nodes join the network"
 	cmd.Long = `Add a join token, which lets worker nodes join the network, and print it. The token is shown
-only once. Any number of worker nodes can join with the same token. They all belong to the
+only once. Many worker nodes can join with the same token. They all belong to the
 scheduler (a named group of nodes) that you set with --scheduler.
 
 Keep the token secret. Anyone who has it can read the code, calls and secrets of the
@@ -34,6 +34,7 @@ scheduler's processors. When the token is deleted or expires, its nodes are disc
 	scheduler := flags.String("scheduler", "", `put the nodes that join with this token in this scheduler, which is a named group of nodes (default the scheduler named "default")`)
 	life := &durationValue{bare: second}
 	flags.Var(life, "for", "lifetime of the token, such as 30d (by default, the token never expires)")
+	maxNodes := flags.Uint32("max-nodes", 0, "allow at most this many nodes to use the token at the same time (by default, only the network's limit of 1,000 applies)")
 	file := flags.String("from-file", "", "read the token from this file instead of generating one; the token must be random text of at least 32 characters")
 	_ = cmd.RegisterFlagCompletionFunc("scheduler", c.completeNames(messages.Kind_KIND_SCHEDULER)) // the flag exists
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -41,7 +42,7 @@ scheduler's processors. When the token is deleted or expires, its nodes are disc
 		if err != nil {
 			return err
 		}
-		token := &messages.JoinToken{Scheduler: *scheduler, Value: newJoinToken()}
+		token := &messages.JoinToken{Scheduler: *scheduler, MaxNodes: *maxNodes, Value: newJoinToken()}
 		if flags.Changed("from-file") {
 			if token.Value, err = readTokenFile(cmd, *file); err != nil {
 				return err

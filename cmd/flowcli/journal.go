@@ -183,13 +183,25 @@ func (c *cli) childID(id []byte) string {
 }
 
 func requestName(number uint32, r *messages.Request) string {
-	return strings.TrimSpace(fmt.Sprintf("#%d %s", number, firstOf(r.GetName(), r.GetTarget())))
+	return strings.TrimSpace(fmt.Sprintf("#%d %s", number, firstOf(r.GetEvent(), r.GetName(), r.GetTarget())))
 }
 
-func requestText(r, cancelled *messages.Request) string {
+// requestText describes a request. of is the request that it cancels or answers, or nil.
+func requestText(r, of *messages.Request) string {
 	switch r.Kind {
 	case messages.RequestKind_REQUEST_CANCEL:
-		return "cancel " + requestName(r.Of, cancelled)
+		return "cancel " + requestName(r.Of, of)
+	case messages.RequestKind_REQUEST_ANSWER, messages.RequestKind_REQUEST_ANSWER_SOCKET, messages.RequestKind_REQUEST_ASK:
+		to := firstOf(r.Name, r.Target)
+		if r.Of != 0 {
+			to = requestName(r.Of, of)
+		}
+		if r.Kind == messages.RequestKind_REQUEST_ASK {
+			return fmt.Sprintf("ask #%d %s of %s", r.Number, r.Event, to)
+		}
+		return fmt.Sprintf("answer %s of %s", r.Event, to)
+	case messages.RequestKind_REQUEST_STEP:
+		return "run step " + requestName(r.Number, r)
 	case messages.RequestKind_REQUEST_WORKFLOW:
 		return "start workflow " + requestName(r.Number, r)
 	}
@@ -247,8 +259,11 @@ func journalDocument(j *messages.Journal) document.Object {
 		for _, r := range turn.Requests {
 			request := document.Object{{Name: "number", Value: r.Number}, {Name: "kind", Value: lower(strings.TrimPrefix(r.Kind.String(), "REQUEST_"))},
 				{Name: "target", Value: orNull(firstOf(r.Name, r.Target))}, {Name: "call", Value: orNull(idText(r.Call))}, {Name: "line", Value: orNull(r.Line)}}
-			if r.Kind == messages.RequestKind_REQUEST_CANCEL {
+			if r.Of != 0 {
 				request = append(request, document.Member{Name: "of", Value: r.Of})
+			}
+			if r.Kind.Answers() {
+				request = append(request, document.Member{Name: "event", Value: r.Event})
 			}
 			requests = append(requests, request)
 		}

@@ -150,7 +150,7 @@ func (c *cli) listObjects(ctx context.Context, t thing, filter string, page, row
 	if c.csv {
 		return nil
 	}
-	if t.kind == messages.Kind_KIND_PROCESSOR || t.kind == messages.Kind_KIND_SINK {
+	if t.kind == messages.Kind_KIND_PROCESSOR || t.kind == messages.Kind_KIND_SOURCE || t.kind == messages.Kind_KIND_SINK {
 		c.reasons(objects)
 	}
 	if rows > 0 {

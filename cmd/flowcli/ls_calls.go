@@ -299,7 +299,7 @@ func (c *cli) callsTable(ctx context.Context, found *messages.ListCallsResponse,
 var callHeader = []string{"Name", "ID", "Owner", "Last Updated", "Socket", "Started", "Finished", "State"}
 
 func callRow(call *messages.CallInfo) []string {
-	return []string{call.Name, call.Id, call.Owner, clock(call.Lastupdated), call.Socket, clock(startOf(call)), clock(call.Finished), shownState(call)}
+	return []string{firstOf(call.StepName, call.Name), call.Id, call.Owner, clock(call.Lastupdated), call.Socket, clock(startOf(call)), clock(call.Finished), shownState(call)}
 }
 
 // startOf returns when a call started. No worker starts a workflow, so it starts when it is received.

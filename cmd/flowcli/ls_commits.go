@@ -22,7 +22,8 @@ func newLsCommits(c *cli) *cobra.Command {
 		Long: `List the latest 30 commits on a processor's branch. The list marks the commit that is
 running and any commit that is being rolled out.
 
-To roll back, run "flowcli update processor NAME --commit HASH".`,
+To undo the latest deployment, run "flowcli rollback NAME". To deploy any commit of the list,
+run "flowcli spawn -n NAME --commit HASH".`,
 		Example:           "flowcli ls commits proc1",
 		Args:              atMostOne,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_PROCESSOR),

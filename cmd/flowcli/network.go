@@ -115,10 +115,13 @@ func networkRemarks(say wording, info *messages.NetworkInfo, now time.Time) (rem
 		last = fmt.Sprintf("%s, %s ago", time.UnixMicro(info.BackupAt).UTC().Format(time.RFC3339), now.Sub(time.UnixMicro(info.BackupAt)).Round(time.Second))
 	}
 	remarks = append(remarks, "Last backup: "+last)
+	if info.Backup != nil {
+		remarks = append(remarks, fmt.Sprintf("Continuous backup to %s: %s", info.Backup.To, backupText(info.Backup)))
+	}
 	if info.PendingPartitions > 0 {
 		remarks = append(remarks, "Adding partitions: "+pendingText(info))
 	}
-	if info.Paused {
+	if info.Paused && info.Backup.GetSupersededBy() == "" {
 		remarks = append(remarks, say("Paused: no calls run until you run flowcli network resume", "Paused: nothing runs until: flowcli network resume"))
 	}
 	return remarks
@@ -213,5 +216,6 @@ func networkDocument(info *messages.NetworkInfo) document.Object {
 		{Name: "nodes", Value: nodes},
 		{Name: "groups", Value: groups},
 		{Name: "pending_partitions", Value: info.PendingPartitions},
+		{Name: "backup", Value: backupDocument(info.Backup)},
 	}
 }

@@ -74,7 +74,7 @@ flowcli -o json ls calls`,
 		return nil
 	}
 	root.AddCommand(
-		grouped(groupRun, newSpawn(c), newDev(c), newRun(c), newTask(c), newWorkflow(c), newActor(c), newLogs(c), newRerun(c), newApprove(c), newReject(c), newPublish(c), newListen(c), newProc(c), newSchedule(c), newDead(c), newBlob(c))...,
+		grouped(groupRun, newSpawn(c), newRollback(c), newDev(c), newRun(c), newTask(c), newWorkflow(c), newActor(c), newLogs(c), newRerun(c), newReproduce(c), newCheck(c), newApprove(c), newReject(c), newPublish(c), newListen(c), newProc(c), newSchedule(c), newDead(c), newBlob(c))...,
 	)
 	root.AddCommand(
 		grouped(groupObjects, newAdd(c), newUpdate(c), newDelete(c), newLs(c), newDescribe(), newExplain(c), newSQL(c), newCompose(c), newRepository(c))...,

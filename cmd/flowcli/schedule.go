@@ -15,29 +15,38 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// newSchedule is the verb that pauses schedules and lets them go on.
 func newSchedule(c *cli) *cobra.Command {
-	cmd := verbOf("schedule", "Pause, resume or preview schedules",
-		`Pause, resume or preview schedules. While a schedule is paused, its calls are skipped.
+	cmd := verbOf("schedule", "Set, pause, backfill or preview schedules",
+		`Set, pause, backfill or preview schedules. While a schedule is paused, its calls are skipped.
 
-To set a schedule, use "flowcli add socket" or "flowcli update socket". To list schedules,
-use "flowcli ls schedules".`,
-		newSchedulePause(c, "pause", "Pause a socket's schedule", true),
+A socket has one schedule of its own, which you set with "flowcli update socket" or in the
+code. It can also have many named schedules. To list schedules, use "flowcli ls schedules".`,
+		newScheduleSet(c),
+		newSchedulePause(c, "pause", "Pause a schedule", true),
 		newSchedulePause(c, "resume", "Resume a paused schedule", false),
+		newScheduleDelete(c),
+		newScheduleBackfill(c),
 		newSchedulePreview(c))
 	return cmd
 }
 
 func newSchedulePause(c *cli, action, short string, paused bool) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:               action + " [SOCKET]",
+		Use:               action + " [SOCKET] [NAME]",
 		Short:             short,
-		Example:           "flowcli schedule " + action + " pyfi.processors.sample.do_this",
-		Args:              atMostOne,
+		Long:              short + ". Without a name, the command uses the socket's own schedule.",
+		Example:           "flowcli schedule " + action + " shop.report\nflowcli schedule " + action + " shop.report acme",
+		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_SOCKET),
 	}
 	nameFlags(cmd, "socket")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 2 {
+			return noArguments(cmd, args[2:])
+		}
+		if len(args) == 2 {
+			return c.pauseNamed(cmd.Context(), &messages.PauseScheduleRequest{Socket: objectName(args[0]), Name: args[1], Paused: paused}, action)
+		}
 		name, err := named(cmd, args)
 		if err != nil {
 			return err
@@ -90,36 +99,42 @@ func (c *cli) tellIneffective(o *messages.Object, changed []string) {
 
 func newLsSchedules(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:               "schedules [SOCKET]",
+		Use:               "schedules [SOCKET] [NAME]",
 		Aliases:           []string{"schedule"},
 		Short:             "List schedules with the times of their last and next calls",
 		Example:           "flowcli ls schedules\nflowcli ls schedules pyfi.processors.sample.do_this --next 5",
-		Args:              atMostOne,
+		Args:              cobra.ArbitraryArgs,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_SOCKET),
 	}
 	nameFlags(cmd, "socket")
 	next := cmd.Flags().Int("next", 1, "number of upcoming scheduled times to show, up to 100")
 	argv.Short(cmd.Flags(), "next", "x")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		socket := ""
+		if len(args) > 2 {
+			return noArguments(cmd, args[2:])
+		}
+		request := &messages.ListSchedulesRequest{Next: int32(*next)}
+		if len(args) == 2 {
+			args, request.Name = args[:1], args[1]
+		}
 		if len(args) > 0 || cmd.Flag("name").Changed || cmd.Flag("id").Changed {
 			name, err := named(cmd, args)
 			if err != nil {
 				return err
 			}
-			socket = name
+			request.Socket = name
 		}
-		return c.listSchedules(cmd.Context(), socket, *next)
+		return c.listSchedules(cmd.Context(), request)
 	}
 	return cmd
 }
 
-func (c *cli) listSchedules(ctx context.Context, socket string, next int) error {
+func (c *cli) listSchedules(ctx context.Context, request *messages.ListSchedulesRequest) error {
 	net, err := c.connect()
 	if err != nil {
 		return err
 	}
-	schedules, err := net.ListSchedules(ctx, &messages.ListSchedulesRequest{Socket: socket, Next: int32(next)})
+	schedules, err := c.allSchedules(ctx, net, request)
 	if err != nil {
 		return err
 	}
@@ -131,7 +146,14 @@ func (c *cli) listSchedules(ctx context.Context, socket string, next int) error 
 		rows = append(rows, []string{s.Socket, times(s), strings.TrimSpace(s.State + "\n" + s.Misfit), s.Missed, s.Overlap, cmp.Or(clock(s.Last), "never"), nextTicks(s),
 			strconv.FormatUint(s.Calls, 10), strings.TrimSpace(strconv.FormatUint(s.Skipped, 10) + " " + s.Reason)})
 	}
-	return c.table([]string{"Socket", "Times", "State", "Missed", "Overlap", "Last", "Next", "Calls", "Left out"}, rows)
+	columns := []string{"Socket", "Times", "State", "Missed", "Overlap", "Last", "Next", "Calls", "Left out"}
+	if slices.ContainsFunc(schedules, func(s *messages.ScheduleInfo) bool { return s.Name != "" }) {
+		columns = slices.Insert(columns, 1, "Name")
+		for i, s := range schedules {
+			rows[i] = slices.Insert(rows[i], 1, s.Name)
+		}
+	}
+	return c.table(columns, rows)
 }
 
 // times is when a schedule ticks, in words.
@@ -153,28 +175,36 @@ func nextTicks(s *messages.ScheduleInfo) string {
 func schedulesDocument(schedules []*messages.ScheduleInfo) document.Object {
 	list := []document.Object{}
 	for _, s := range schedules {
-		next := []string{}
-		for _, at := range s.Next {
-			next = append(next, clock(at))
-		}
-		list = append(list, document.Object{
-			{Name: "socket", Value: s.Socket},
-			{Name: "type", Value: s.Type},
-			{Name: "cron", Value: orNull(s.Cron)},
-			{Name: "timezone", Value: orNull(s.Timezone)},
-			{Name: "interval_ms", Value: s.Interval},
-			{Name: "missed", Value: s.Missed},
-			{Name: "overlap", Value: s.Overlap},
-			{Name: "data", Value: orNull(s.Data)},
-			{Name: "state", Value: s.State},
-			{Name: "since", Value: orNull(clock(s.Since))},
-			{Name: "last", Value: orNull(clock(s.Last))},
-			{Name: "next", Value: next},
-			{Name: "calls", Value: s.Calls},
-			{Name: "skipped", Value: s.Skipped},
-			{Name: "reason", Value: orNull(s.Reason)},
-			{Name: "misfit", Value: orNull(s.Misfit)},
-		})
+		list = append(list, scheduleDocument(s))
 	}
 	return document.Object{{Name: "schedules", Value: list}}
+}
+
+func scheduleDocument(s *messages.ScheduleInfo) document.Object {
+	next := []string{}
+	for _, at := range s.Next {
+		next = append(next, clock(at))
+	}
+	return document.Object{
+		{Name: "socket", Value: s.Socket},
+		{Name: "type", Value: s.Type},
+		{Name: "cron", Value: orNull(s.Cron)},
+		{Name: "timezone", Value: orNull(s.Timezone)},
+		{Name: "interval_ms", Value: s.Interval},
+		{Name: "missed", Value: s.Missed},
+		{Name: "overlap", Value: s.Overlap},
+		{Name: "data", Value: orNull(s.Data)},
+		{Name: "state", Value: s.State},
+		{Name: "since", Value: orNull(clock(s.Since))},
+		{Name: "last", Value: orNull(clock(s.Last))},
+		{Name: "next", Value: next},
+		{Name: "calls", Value: s.Calls},
+		{Name: "skipped", Value: s.Skipped},
+		{Name: "reason", Value: orNull(s.Reason)},
+		{Name: "misfit", Value: orNull(s.Misfit)},
+		{Name: "name", Value: orNull(s.Name)},
+		{Name: "owner", Value: orNull(s.Owner)},
+		{Name: "args", Value: orNull(s.Args)},
+		{Name: "kwargs", Value: orNull(s.Kwargs)},
+	}
 }

@@ -14,6 +14,8 @@ var strategies = []string{"BALANCED", "EFFICIENT"}
 var schedulerFields = []field{
 	{path: "scheduler.strategy", long: "strategy", short: "s", form: asChoice, choices: strategies,
 		usage: "how to place workers: BALANCED spreads them across nodes; EFFICIENT fills one node at a time (default BALANCED)"},
+	{path: "scheduler.restricted", long: "restricted", form: asSwitch,
+		usage: "do not trust the scheduler's machines: its processors can call only their own sockets and those that you grant, and their code cannot declare schedules or webhooks"},
 }
 
 var schedulerColumns = standard(

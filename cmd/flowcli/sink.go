@@ -12,7 +12,7 @@ import (
 )
 
 var sinkFields = []field{
-	{path: "sink.to", long: "to", short: "t", required: true, usage: "destination, without a password: /DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://BUCKET/PREFIX, s3://KEY@HOST/BUCKET, https://HOST/PATH or socket:NAME"},
+	{path: "sink.to", long: "to", short: "t", required: true, usage: "destination, without a password: /DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://BUCKET/PREFIX, s3://KEY@HOST/BUCKET, https://HOST/PATH, socket:NAME or connection:NAME/TOPIC"},
 	{path: "sink.sockets", long: "sockets", short: "s", form: asWords, usage: "export the completed calls of these comma-separated sockets; in a socket name, * matches any text (default all)"},
 	{path: "sink.states", long: "state", form: asWords, usage: "export only the calls that complete in these comma-separated states: finished, failed, cancelled, expired (default all)"},
 	{path: "sink.secret", long: "secret", usage: `name of the secret that contains the destination's password, or the key for signing HTTP requests (see "flowcli add secret")`},

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // newSpawn is the short way from a repository to sockets that can run.
@@ -57,6 +58,9 @@ such sockets. However, the sockets are kept while the processor has unfinished d
 calls, because those calls may still need them. A socket is also kept while an unfinished
 workflow has a step that calls it.
 
+With --canary, a new commit first gets a share of the runs. spawn waits until the commit is
+promoted, and fails if it is rejected. The setting also applies to later updates.
+
 Settings in the source code, such as @task(retries=3, retry_delay="60s"), are applied to
 the function's socket. Settings that were made manually on the socket take precedence.
 
@@ -67,13 +71,13 @@ so the settings of @task can be expressions instead of literals.
 With --celery, the processor serves the tasks of a Celery application. Each socket is named
 QUEUE.TASK, after the Celery queue and the Celery task.
 
---dry-run imports Python code from the working files of a local repository, and prints the
+--dry-run imports the code from the working files of a local repository, and prints the
 sockets and warnings that a deployment would have. It uses your python3, or --python, so the
 project's packages must be installed there. It does not contact the network.
 
 -g builtin:NAME deploys a connection, which is a processor whose functions are built into
-Flow. NAME is http, sql, mail, files or s3. Configure the connection with --secret and
---env. Its sockets are named PROCESSOR.FUNCTION.
+Flow. NAME is http, sql, mail, files, s3, kafka, rabbitmq or sqs. Configure the connection
+with --secret and --env. Its sockets are named PROCESSOR.FUNCTION.
 
 Use --prefix if two repositories have a module with the same name. With --prefix two, the
 sockets are named two.MODULE.FUNCTION and the processor is named two.MODULE.
@@ -91,6 +95,7 @@ flowcli spawn -g . --django shop.settings --env-file .env
 flowcli spawn -g . --celery proj.celery -w 8 --beat
 flowcli spawn -g . --celery proj.celery --dry-run
 flowcli spawn -g builtin:http -n ledger --secrets URL=LEDGER_URL,TOKEN=LEDGER_TOKEN
+flowcli spawn -n proc1 --canary 10%,15m
 flowcli spawn -n proc1`,
 		Args: noWordToSpawn,
 	}
@@ -109,7 +114,7 @@ flowcli spawn -n proc1`,
 	prune := flags.Bool("prune", false, "delete sockets whose function was removed from the module, unless they have pending calls")
 	force := flags.Bool("force", false, "deploy even if that removes an actor class and deletes its stored state. With --prune, also cancel the pending calls of the pruned sockets")
 	envFile := flags.String("env-file", "", "local .env file whose variables are stored as secrets and passed to workers")
-	dryRun := flags.Bool("dry-run", false, "import Python code on this machine, and print its sockets and warnings without deploying it")
+	dryRun := flags.Bool("dry-run", false, "import the code on this machine, and print its sockets and warnings without deploying it")
 	flags.String("queues", "", "with --celery, the comma-separated Celery queues whose tasks the processor runs (default the queues that 'celery worker' would use)")
 	argv.Short(flags, "queues", "Q")
 	for _, f := range appFlags {
@@ -145,15 +150,17 @@ flowcli spawn -n proc1`,
 		ctx, cancel := timeout.bound(cmd.Context())
 		defer cancel()
 		if s.pending && !*noWait {
-			// The functions of the new code are not there before it serves.
-			if err := s.coming().wait(ctx); err != nil {
+			// The functions of the new code are not there before it serves, or runs as a canary.
+			started := s.coming()
+			started.untilCanary = true
+			if err := started.wait(ctx); err != nil {
 				return err
 			}
 		}
 		if err := s.makeSockets(cmd.Context(), functions); err != nil {
 			return err
 		}
-		if !*noWait && !s.pending {
+		if !*noWait && (!s.pending || s.canary) {
 			if err := s.coming().wait(ctx); err != nil {
 				return err
 			}
@@ -186,8 +193,10 @@ type spawning struct {
 	prune     bool     // delete sockets without a function
 	force     bool     // delete the state of removed classes
 	forDev
-	replaces bool // a commit takes the place of dev's saves, or these that of a commit
-	pending  bool // other code serves until the new one has started
+	replaces bool   // a commit takes the place of dev's saves, or these that of a commit
+	pending  bool   // other code serves until the new one has started
+	canary   bool   // the new code is tried as a canary first
+	commit   string // that the update has resolved
 	sockets  []string
 	envFile  map[string]string // the variables of --env-file
 
@@ -303,7 +312,9 @@ func (s *spawning) build(ctx context.Context, flags *pflag.FlagSet) ([]string, e
 	return functions, nil
 }
 
-func (s *spawning) coming() coming { return coming{s.c, s.net, s.processor.Name, s.terse} }
+func (s *spawning) coming() coming {
+	return coming{c: s.c, net: s.net, processor: s.processor.Name, terse: s.terse, commit: s.commit}
+}
 
 // step tells of the way.
 func (s *spawning) step(format string, args ...any) {
@@ -328,7 +339,7 @@ func (s *spawning) makeQueue(ctx context.Context) error {
 
 func (s *spawning) makeProcessor(ctx context.Context) error {
 	name := s.processor.Name
-	_, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
+	there, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
 	if errors.Is(err, messages.NotFound) {
 		s.processor.Owner = s.c.asUser
 		made, err := s.net.Create(ctx, s.processor)
@@ -341,7 +352,7 @@ func (s *spawning) makeProcessor(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.renew(ctx)
+	return s.renew(ctx, there.Object)
 }
 
 // sameCode refuses to put other code in the place of a processor's: a name that
@@ -378,12 +389,12 @@ func withoutUser(repo string) string {
 }
 
 // renew brings a processor to what the flags say and to its branch's tip.
-func (s *spawning) renew(ctx context.Context) error {
+func (s *spawning) renew(ctx context.Context, there *messages.Object) error {
 	name := s.processor.Name
 	if err := s.samePartition(ctx); err != nil {
 		return err
 	}
-	paths := changedPaths(s.paths)
+	paths, hasCanary := changedPaths(s.paths), there.GetProcessor().GetCanary()+s.processor.GetProcessor().Canary != ""
 	if s.retargets {
 		paths = append(paths, "processor.module")
 	}
@@ -392,7 +403,7 @@ func (s *spawning) renew(ctx context.Context) error {
 	}
 	if len(paths) > 0 {
 		updated, err := s.net.Update(ctx, &messages.UpdateRequest{
-			Kind: messages.Kind_KIND_PROCESSOR, Name: name, Object: s.processor, Fields: paths, Force: s.force,
+			Kind: messages.Kind_KIND_PROCESSOR, Name: name, Object: s.processor, Fields: paths, Force: s.force, SkipCanary: hasCanary && s.saves,
 		})
 		if err != nil {
 			return err
@@ -402,11 +413,13 @@ func (s *spawning) renew(ctx context.Context) error {
 			s.c.tellLack(ctx, updated.Object)
 		}
 	}
-	restarted, err := control(ctx, s.net, name, "restart", s.force)
+	restarted, err := client.Ask(ctx, s.net, messagesconnect.ObjectsClient.Control, &messages.ControlRequest{
+		Processor: name, Action: "restart", Force: s.force, SkipCanary: hasCanary && s.saves, FollowSettings: hasCanary && s.changesSettings()})
 	if err != nil {
 		return err
 	}
-	s.pending = restarted.Object.GetProcessor().GetServing() != nil
+	p := restarted.Object.GetProcessor()
+	s.pending, s.canary, s.commit = p.GetServing() != nil, p.GetCanaryRun() != nil, p.GetResolvedCommit()
 	s.step("processor %s: restarting", name)
 	return nil
 }

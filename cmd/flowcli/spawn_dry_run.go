@@ -2,25 +2,19 @@ package main
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"os"
-	"os/exec"
-	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/cmd/flowcli/document"
-	"github.com/elasticcode/flow/internal/project"
-	runner "github.com/elasticcode/flow/internal/worker/python"
+	"github.com/elasticcode/flow/cmd/flowcli/recording"
+	"github.com/elasticcode/flow/internal/source"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/setting"
-	sdk "github.com/elasticcode/flow/sdk/python"
 )
 
 const dryRunOp = "spawn --dry-run"
@@ -36,7 +30,7 @@ func (c *cli) dryRunApp(cmd *cobra.Command, fields []field) error {
 	if err := appSource(flags, p); err != nil {
 		return err
 	}
-	root, err := c.selectWorkingCode(cmd.Context(), typedDirectory(flags), p)
+	tree, err := c.selectWorkingCode(cmd.Context(), typedDirectory(flags), p)
 	if err != nil {
 		return err
 	}
@@ -53,7 +47,7 @@ func (c *cli) dryRunApp(cmd *cobra.Command, fields []field) error {
 	for variable, value := range fromFile {
 		p.Env = slices.Insert(p.Env, 0, variable+"="+value) // the last value of a variable wins
 	}
-	manifest, err := c.importApp(cmd.Context(), root, p)
+	manifest, err := c.importApp(cmd.Context(), tree, p)
 	if err != nil {
 		return err
 	}
@@ -71,82 +65,71 @@ func (c *cli) dryRunApp(cmd *cobra.Command, fields []field) error {
 }
 
 // selectWorkingCode applies the table in a local repository's working files to a processor, as a node
-// would. It returns the directory in which to import the code. typed is the directory that was passed to -g.
-func (c *cli) selectWorkingCode(ctx context.Context, typed string, p *messages.Processor) (string, error) {
+// would, and returns those files. typed is the directory that was passed to -g.
+func (c *cli) selectWorkingCode(ctx context.Context, typed string, p *messages.Processor) (codeTree, error) {
 	dir := firstOf(localRepository(p.Gitrepo), p.Gitrepo, ".")
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return "", messages.Errorf(messages.Invalid, dryRunOp, withoutUser(p.Gitrepo), "--dry-run works only with a repository in a local directory").WithHint("clone the repository, and pass its path with -g")
+		return codeTree{}, messages.Errorf(messages.Invalid, dryRunOp, withoutUser(p.Gitrepo), "--dry-run works only with a repository in a local directory").WithHint("clone the repository, and pass its path with -g")
 	}
-	table, root, err := workingTable(ctx, firstOf(typed, dir))
+	table, _, err := workingTable(ctx, firstOf(typed, dir))
 	if err != nil {
-		return "", err
-	}
-	isPython := path.Base(table.GetFile()) == project.Pyproject
-	if isPython {
-		dir, p.Env = filepath.Join(root, path.Dir(table.File)), append(p.Env, "FLOW_PROJECT=1")
-	}
-	if isPython && table.Edition > 1 {
-		p.Env = append(p.Env, fmt.Sprint("FLOW_EDITION=", table.Edition))
+		return codeTree{}, err
 	}
 	if p.Module == "" {
 		p.App, p.Module = table.GetApp(), table.GetModule()
 	}
 	switch {
-	case p.App == messages.AppNodeJS:
-		return "", messages.Errorf(messages.Invalid, dryRunOp, p.Module, "--dry-run works only with Python").WithHint("to try the code on a local node, run: flowcli dev")
 	case p.Module == "" && p.Gitrepo == "":
-		return "", messages.Errorf(messages.Invalid, dryRunOp, "", "no code was selected").WithHint("pass --module, --app, --django or --celery, or add [tool.elasticcode] to pyproject.toml")
+		err = messages.Errorf(messages.Invalid, dryRunOp, "", "no code was selected").WithHint("pass --module, --app, --django or --celery, or add [tool.elasticcode] to pyproject.toml")
 	case p.Module == "":
 		p.Module, err = c.moduleIn(ctx, p)
 	}
-	if p.Modulepath != "" && isPython { // it is relative to the repository's root
-		p.Modulepath = filepath.Join(root, p.Modulepath)
+	if err != nil {
+		return codeTree{}, err
 	}
-	return dir, err
+	if folder, _ := git(ctx, dir, "rev-parse", "--show-prefix"); table == nil && folder != "" {
+		return treeIn(dir) // without a table, a folder of a repository is the root of its code
+	}
+	return workingTree(ctx, dir)
 }
 
 // importApp imports a module or an app from its working files with the worker's own loader, and returns its manifest.
-func (c *cli) importApp(ctx context.Context, repository string, p *messages.Processor) (*messages.Manifest, error) {
-	python, err := exec.LookPath(firstOf(p.Python, "python3"))
-	if err == nil {
-		python, err = filepath.Abs(python)
-	}
-	if err != nil {
-		return nil, messages.Errorf(messages.NotFound, dryRunOp, "", "%v", err).WithHint("choose an interpreter with --python")
-	}
-	dir, err := os.MkdirTemp("", "flow-dry-run-")
+func (c *cli) importApp(ctx context.Context, tree codeTree, p *messages.Processor) (*messages.Manifest, error) {
+	code, err := source.Local(ctx, tree.dir, tree.files, p)
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir)
-	request, err := json.Marshal(map[string]any{"app": p.App, "module": p.Module, "file": p.Modulepath, "app_prefix": p.AppPrefix, "app_options": append(p.AppOptions, "dry_run=true")})
-	if err := errors.Join(err, os.CopyFS(dir, runner.Modules), os.CopyFS(filepath.Join(dir, "packages"), sdk.Package)); err != nil {
+	reported := ""
+	if code.Language != messages.Shell { // loading a script would run it
+		if reported, err = recording.Load(ctx, recording.Config{Code: code, Manifest: true, Output: c.err}); err != nil {
+			return nil, loadError(dryRunOp, code, err)
+		}
+	}
+	manifest, err := localManifest(dryRunOp, code, reported)
+	switch {
+	case err != nil:
 		return nil, err
-	}
-	output := filepath.Join(dir, "manifest.json")
-	const program = "import sys; sys.path.insert(0, sys.argv.pop(1)); from flow_runner.dry_run import main; main(*sys.argv[1:])"
-	command := exec.CommandContext(ctx, python, "-B", "-c", program, dir, string(request), output)
-	command.Dir, command.Env, command.Stdout, command.Stderr = repository, append(os.Environ(), p.Env...), c.err, c.err
-	if err := command.Run(); err != nil {
-		return nil, messages.Errorf(messages.Invalid, dryRunOp, p.Module, "cannot load the code with %s: %v", python, err).
-			WithHint("if a package is missing, activate the project's virtual environment, or choose its interpreter with --python")
-	}
-	text, err := os.ReadFile(output)
-	if err != nil {
-		return nil, err
-	}
-	manifest := new(messages.Manifest)
-	if err := protojson.Unmarshal(text, manifest); err != nil {
-		return nil, messages.Errorf(messages.Invalid, dryRunOp, p.Module, "a task has an invalid setting: %v", err)
-	}
-	if err := setting.Resolve(manifest); err != nil {
-		return nil, err
-	}
-	if len(manifest.Sockets) == 0 && p.App == "" {
+	case len(manifest.Sockets) > 0:
+		return manifest, nil
+	case p.App == "":
 		return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the module has no public function")
 	}
-	if len(manifest.Sockets) == 0 {
-		return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the app has no tasks").WithHint("mark its functions with @task")
+	return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the app has no tasks").WithHint("mark its functions with @task")
+}
+
+// localManifest returns the manifest of local code, and checks its settings. reported is the manifest
+// of a Python worker.
+func localManifest(op string, code *source.LocalCode, reported string) (*messages.Manifest, error) {
+	manifest := new(messages.Manifest)
+	if text := firstOf(reported, code.Manifest); text != "" {
+		if err := protojson.Unmarshal([]byte(text), manifest); err != nil {
+			return nil, messages.Errorf(messages.Invalid, op, code.Module, "a task has an invalid setting: %v", err)
+		}
+	} else {
+		for _, f := range code.Functions {
+			manifest.Functions = append(manifest.Functions, proto.CloneOf(f))
+			manifest.Sockets = append(manifest.Sockets, &messages.AppSocket{Name: code.Module + "." + f.Name, Socket: &messages.Socket{Function: f.Name}})
+		}
 	}
-	return manifest, nil
+	return manifest, setting.Resolve(manifest)
 }

@@ -29,7 +29,9 @@ func declaredSettings(reported []*messages.Setting, source string) (all []*messa
 		return reported
 	}
 	for _, s := range literal.Settings(source) {
-		all = append(all, &messages.Setting{Name: s.Name, Value: s.Value, Unread: s.Unread})
+		if s.Name != "pure" { // nodes omit it, because it is not a setting of the socket
+			all = append(all, &messages.Setting{Name: s.Name, Value: s.Value, Unread: s.Unread})
+		}
 	}
 	return all
 }
@@ -99,6 +101,16 @@ func (s *spawning) readSettings(ctx context.Context, found *messages.InspectResp
 	return err
 }
 
+// changesSettings reports whether the new code changes the settings of an existing function.
+func (s *spawning) changesSettings() bool {
+	for function, now := range s.now {
+		if before, exists := s.before[function]; exists && !proto.Equal(before.socket, now.socket) {
+			return !s.processor.GetProcessor().HasManifest()
+		}
+	}
+	return false
+}
+
 // checkSettings validates settings early. The network would reject them only when the socket is created,
 // after the processor has started.
 func (s *spawning) checkSettings(ctx context.Context, function string, said *messages.Socket) error {
@@ -138,7 +150,7 @@ func checkKeySettings(f *messages.Function, declared *messages.Socket) error {
 // applySettings updates an existing socket with the settings in the code.
 func (s *spawning) applySettings(ctx context.Context, o *messages.Object) error {
 	now, exists := s.now[o.GetSocket().GetFunction()]
-	if !exists { // it remains for pinned calls
+	if !exists || s.canary { // it remains for pinned calls, or the network applies them at the promotion
 		return nil
 	}
 	paths := s.settle(o, s.before[o.GetSocket().GetFunction()], now)

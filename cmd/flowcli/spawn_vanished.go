@@ -16,12 +16,15 @@ import (
 // because of them. It refuses with the commands that delete them, or deletes
 // them when asked to.
 func (s *spawning) settleVanished(ctx context.Context, found *messages.InspectResponse) error {
-	_, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name)
+	there, err := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name)
 	if errors.Is(err, messages.NotFound) {
 		return nil
 	}
 	if err != nil {
 		return err
+	}
+	if p := there.Object.GetProcessor(); p.RolledBack && p.ResolvedCommit == found.Commit && !s.prune {
+		return nil // the network keeps what the rollback has retired
 	}
 	mine, err := s.socketsThere(ctx)
 	if err != nil {

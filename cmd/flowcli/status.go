@@ -139,11 +139,15 @@ func (c *cli) printStatus(s *networkStatus) error {
 	if s.sockets != nil {
 		sockets = fmt.Sprintf("%d failing, %d with a backlog", s.sockets.Failing, s.sockets.Backlog)
 	}
-	err := c.record([]string{"Network", "Status", "Nodes", "Processors", "Sockets", "Calls", "Failures", "Approvals", "Warnings"}, []string{
+	labels, values := []string{"Network", "Status", "Nodes", "Processors", "Sockets", "Calls", "Failures", "Approvals", "Warnings"}, []string{
 		s.info.Name, s.health(), fmt.Sprintf("%d of %d up, %s", s.up, len(s.info.Nodes), redundancy), count(s.processors, ""), sockets,
 		count(s.running, "") + " running, " + count(s.queued, "") + " queued",
 		count(s.failures, "flowcli failures"), count(s.approvals, "flowcli workflow ls --waiting"), count(&s.warnings, "flowcli doctor"),
-	})
+	}
+	if s.info.Backup != nil {
+		labels, values = append(labels, "Backup"), append(values, backupText(s.info.Backup))
+	}
+	err := c.record(labels, values)
 	var rows [][]string
 	for _, f := range s.problems {
 		rows = append(rows, []string{f.what, f.details, f.fix})
@@ -179,5 +183,6 @@ func (s *networkStatus) document() document.Object {
 		{Name: "losses_tolerated", Value: s.info.LossesTolerated}, {Name: "processors", Value: s.processors}, {Name: "running", Value: s.running},
 		{Name: "queued", Value: s.queued}, {Name: "failures", Value: s.failures}, {Name: "approvals", Value: s.approvals},
 		{Name: "warnings", Value: s.warnings}, {Name: "problems", Value: problems}, {Name: "sockets", Value: sockets},
+		{Name: "backup", Value: backupDocument(s.info.Backup)},
 	}
 }

@@ -24,6 +24,10 @@ automatically. If an object cannot be updated, flowcli prints what to do instead
 			update.AddCommand(newUpdateSecret(c, t))
 			continue
 		}
+		if t.kind == messages.Kind_KIND_SOURCE {
+			update.AddCommand(newUpdateSource(c, t))
+			continue
+		}
 		if t.kind == messages.Kind_KIND_NETWORK {
 			update.AddCommand(newUpdateNetwork(c, t))
 			continue

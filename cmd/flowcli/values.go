@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -201,13 +202,18 @@ func (v *choiceValue) held(protoreflect.Kind) protoreflect.Value {
 	return protoreflect.ValueOfString(v.chosen)
 }
 
-// wordsValue is words parted by commas.
+// wordsValue is a comma-separated list. A repeated flag adds to the list, and an empty value clears it.
 type wordsValue struct{ words []string }
 
 func (v *wordsValue) String() string { return strings.Join(v.words, ",") }
 func (v *wordsValue) Type() string   { return "words" }
 func (v *wordsValue) Set(s string) error {
-	v.words = setting.List(s)
+	words := setting.List(s)
+	if len(words) == 0 {
+		v.words = nil
+	}
+	// Only words of earlier flags are skipped, so the node still validates each list as it was typed.
+	v.words = append(v.words, slices.DeleteFunc(words, func(word string) bool { return slices.Contains(v.words, word) })...)
 	return nil
 }
 

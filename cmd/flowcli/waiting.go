@@ -31,7 +31,7 @@ type waiting struct {
 	seen    *messages.CallInfo   // the latest look; nil: it is not known to be accepted
 	told    string
 	stuck   bool      // it was told that its run lacks a slot
-	items   uint64    // the number of a generator's items that were printed
+	items   uint64    // the number of items that were printed
 	tree    *liveTree // of a workflow, where it can be drawn
 }
 

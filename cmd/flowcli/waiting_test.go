@@ -45,12 +45,21 @@ func TestPeopleAreToldOnceWhatACallWaitsFor(t *testing.T) {
 }
 
 func TestTimeoutIsExactThoughTheNetworkDoesNotAnswer(t *testing.T) {
-	s := newShell(t, socketIn())
-	waitsFor(s.fake, true, "paused")
-	began := time.Now()
-	complains(t, s.run("run", doThis, "1", "--timeout", "200ms"), 6, "waiting: paused", "state: queued (paused)", "flowcli task result ")
-	if took := time.Since(began); took < 200*time.Millisecond || took > 2*time.Second {
-		t.Errorf("it took %v", took)
+	// A busy machine delays some runs, but a wait in flowcli would delay all of them.
+	for end := time.Now().Add(3 * time.Minute); ; {
+		s := newShell(t, socketIn())
+		waitsFor(s.fake, true, "paused")
+		began := time.Now()
+		r := s.run("run", doThis, "1", "--timeout", "200ms")
+		took := time.Since(began)
+		if delayed := took > 2*time.Second || !strings.Contains(r.err, "waiting: paused") || !strings.Contains(r.err, "state: queued"); delayed && time.Now().Before(end) {
+			continue
+		}
+		complains(t, r, 6, "waiting: paused", "state: queued (paused)", "flowcli task result ")
+		if took < 200*time.Millisecond || took > 2*time.Second {
+			t.Errorf("it took %v", took)
+		}
+		return
 	}
 }
 

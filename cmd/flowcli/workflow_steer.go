@@ -118,18 +118,35 @@ Instead of the ID, you can pass the workflow's idempotency key. You can also pas
 if only one run with that name is unfinished.
 
 DATA is parsed as JSON, then as a Python literal, and is otherwise passed as text.
-NAME=VALUE pairs are combined into an object. To pass text of that form, quote it: '"a=b"'.`,
+NAME=VALUE pairs are combined into an object. To pass text of that form, quote it: '"a=b"'.
+
+With --wait, the command prints the reply of a durable function. With --socket and --tag or
+--all, omit the ID: every unfinished call of the socket that has the tags gets the answer.`,
 		Example: `flowcli workflow ls --waiting
 flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved by=bob
-flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "too expensive"`,
+flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "too expensive"
+flowcli workflow answer ada -s support.chat message "Hello" --wait
+flowcli workflow answer -s orders.fulfil --tag sku=tea recalled "batch 12"`,
 	}
 	flags := cmd.Flags()
 	refuse := flags.String("refuse", "", "reject the event with this reason; the workflow part that is waiting for the event then fails")
 	path := flags.String("path", "", "path of the step to answer, if several steps are waiting for the same event; \"flowcli workflow show\" lists the paths")
 	argv.Short(flags, "path", "p")
+	wait := flags.Bool("wait", false, "wait for the reply of a durable function and print it")
+	timeout := &durationValue{bare: second}
+	flags.Var(timeout, "timeout", "how long to wait for the reply, in seconds or with a unit; implies --wait")
+	var tags pairsValue
+	flags.Var(&tags, "tag", "answer the unfinished calls of --socket that have this tag, such as sku=tea; repeat the flag to require several tags")
+	all := flags.Bool("all", false, "answer all unfinished calls of --socket")
 	target := c.defineAnswerTarget(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) < 2 {
+		many := *all || len(tags.words) > 0
+		if many {
+			args = append([]string{""}, args...) // there is no ID
+		}
+		if len(args) < 2 && many {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "an event name is required")
+		} else if len(args) < 2 {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a workflow ID and an event name are required").WithHint("flowcli workflow ls --waiting")
 		}
 		request := &messages.AnswerRequest{Event: args[1], Path: *path, Refuse: cmd.Flag("refuse").Changed, Reason: *refuse}
@@ -140,9 +157,15 @@ flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "
 			}
 			request.Data = &data
 		}
+		if many {
+			return c.answerSocket(cmd, request, tags.words, *all)
+		}
 		id, err := target(args[0], request)
 		if err != nil {
 			return err
+		}
+		if request.Id = id; *wait || cmd.Flag("timeout").Changed {
+			return c.awaitReply(cmd, request, timeout.time)
 		}
 		return c.steered(cmd.Context(), id, steerAnswer, func(net *client.Client, id string) (*messages.CallInfo, error) {
 			request.Id = id

@@ -42,7 +42,7 @@ func TestEachCollectionIsHeeded(t *testing.T) {
 		default:
 		}
 	})
-	limit := time.After(10 * time.Second)
+	limit := time.After(time.Minute)
 	for range 3 {
 		for heeded := false; !heeded; {
 			runtime.GC() // another one, should it have come before the sentinel was there again

@@ -53,6 +53,9 @@ Examples:
   # Add a worker node, which runs calls but holds no data.
   %[1]s --role worker --join a:7462,b:7462 --join-token token
 
+  # Start a worker node behind NAT. It only connects to the API's address, also through a proxy.
+  %[1]s --role worker --join https://flow.example.com --join-token token
+
 SIGTERM or Ctrl-C shuts the node down gracefully. It stops taking calls, waits up to
 --stop-grace for running calls, requeues the rest, transfers leadership and exits.
 Unfinished calls run on other nodes, or on this node after it restarts.
@@ -85,7 +88,7 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.IntVar(&c.Port, "port", 0, "base `port` for the API; peers use port+1 and gossip uses port+2 (default: the first free port of 7460, 7470, …)")
 	f.StringVar(&c.Bind, "bind", "127.0.0.1", "`address` to listen on. With an invitation or --role worker, the default is the local address that can reach the node being joined")
 	f.StringVar(&c.Advertise, "advertise", "", "`address` that other nodes use to reach this node (default: --bind, or one of this machine's addresses if --bind is 0.0.0.0)")
-	f.StringSliceVar(&c.Join, "join", nil, "gossip addresses (base port + 2) of existing nodes, as `host:port,…`, or the invitation from \"flowcli node invite\"")
+	f.StringSliceVar(&c.Join, "join", nil, "gossip addresses (base port + 2) of existing nodes, as `host:port,…`, or the invitation from \"flowcli node invite\". A worker node also accepts the URL of the API, and then needs no inbound connections")
 	f.StringVar(&c.Role, "role", messages.RoleAll, "`role` of the node: \"server\" only stores data, \"worker\" only runs calls, and \"all\" does both")
 	f.StringVar(&c.JoinToken, "join-token", "", "with --role worker, the `file` with the token from \"flowcli add join-token\"")
 	f.StringVar(&c.Zone, "zone", "", "`name` of the node's failure domain, such as a rack or an availability zone; the replicas of the data are spread over different zones")

@@ -2,10 +2,13 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -20,12 +23,20 @@ const restoreHelp = `flow-node restore creates a node's data directory from a ba
                                          the log that "flowcli backup --follow" wrote
   flow-node restore BACKUPS --data DIR --at '2026-12-20 03:00'
                                          restore to a point in time
+  flow-node restore s3://BUCKET/PREFIX --identity KEYFILE --data DIR
+                                         restore a continuous backup; --at works here too
+  flow-node restore s3://BUCKET/PREFIX --identity KEYFILE --data DIR --follow
+                                         run a standby, which keeps applying the backup
+  flow-node restore s3://BUCKET/PREFIX --identity KEYFILE --data DIR --promote
+                                         take over, after stopping the standby if there is one
   flow-node --data DIR                   start the restored network, paused
   flowcli network resume                 resume it
 
 The result is a new single-node network. Other nodes join it with empty data directories.
 It starts paused because the original network may still be running the same work. Calls
 that were running when the backup was taken run again.
+
+The credentials for S3 come from the AWS_* environment variables.
 
 Flags:
 `
@@ -39,6 +50,8 @@ func restoreData(args []string, env func(string) (string, bool)) int {
 	f.StringVar(&o.Name, "name", "", "`name` of the node (default: the name of the node that created the backup)")
 	at := f.String("at", "", "`time` to restore to, in UTC unless it has an offset, such as 2026-12-20 03:00 or 2026-12-20T03:00:05+01:00 (default: the latest available)")
 	f.BoolVar(&o.AllowLostBlobs, "allow-lost-blobs", false, "restore even if files are missing from the backup's blobs folder, and list the affected calls")
+	var remote bucketFlags
+	remote.define(f)
 	if code, done := parseCommand("restore", restoreHelp, f, args, env, 1); done {
 		return code
 	}
@@ -49,17 +62,41 @@ func restoreData(args []string, env func(string) (string, bool)) int {
 			return 2
 		}
 	}
+	if err := remote.check(f.Arg(0), o); err != nil {
+		fmt.Fprintf(os.Stderr, "node restore: %v\n", err)
+		return 2
+	}
+	if err := restoreFrom(f.Arg(0), remote, o); err != nil {
+		fmt.Fprintf(os.Stderr, "node restore: %s: %v\n", f.Arg(0), err)
+		return 1
+	}
+	return 0
+}
+
+func restoreFrom(name string, remote bucketFlags, o restore.Options) (err error) {
 	before := ownerOf(o.Dir)
-	r, err := restoreFile(f.Arg(0), o)
+	var r restore.Restored
+	if inBucket(name) {
+		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		if remote.follow {
+			return remote.runStandby(ctx, name, o, os.Stdout)
+		}
+		r, err = remote.restore(ctx, name, o)
+	} else {
+		r, err = restoreFile(name, o)
+	}
 	if err == nil {
 		err = before.chown(o.Dir)
 	}
 	if err != nil {
-		fmt.Fprintf(os.Stderr, "node restore: %s: %v\n", f.Arg(0), err)
-		return 1
+		return err
+	}
+	for _, warning := range r.Warnings {
+		fmt.Fprintln(os.Stderr, "warning:", warning)
 	}
 	printRestored(os.Stdout, r, o)
-	return 0
+	return nil
 }
 
 // parseCommand parses the flags of a command that requires --data and the given number of

@@ -38,6 +38,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "There has been no backup for two days."
+      - alert: FlowBackupLagging
+        expr: max(flow_backup_lag_seconds) > 300
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The continuous backup is more than five minutes behind. flowcli doctor shows why."
       - alert: FlowDiskShort
         expr: flow_disk_free_bytes < 2 * flow_disk_reserve_bytes
         for: 1m
@@ -96,6 +102,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Workers crash on {{ $labels.instance }}. Run flowcli ls calls --state failed."
+      - alert: FlowSourceFailing
+        expr: max by (source) (flow_source_failing) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Source {{ $labels.source }} has stopped reading. Run flowcli explain source."
+      - alert: FlowSourceStalled
+        expr: max by (source) (flow_source_lag) > 0 and max by (source) (flow_source_messages_total{outcome="call"}) == max by (source) (flow_source_messages_total{outcome="call"} offset 15m)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Source {{ $labels.source }} has unread messages, but makes no calls. Run flowcli explain source."
+      - alert: FlowSourceMissedMessages
+        expr: max by (source) (flow_source_messages_total{outcome="missed"}) > max by (source) (flow_source_messages_total{outcome="missed"} offset 15m)
+        labels: {severity: critical}
+        annotations:
+          summary: "Kafka deleted records before source {{ $labels.source }} read them. Run flowcli explain source."
       - alert: FlowSinkFailing
         expr: max by (sink) (flow_sink_failing) == 1
         for: 5m

@@ -48,6 +48,23 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="FlowNoLossTolerated"}', value: 1}
+  - name: sources fail, stall and miss records
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x40}
+      - {series: 'flow_source_failing{source="failing", instance="a"}', values: 1x40}
+      - {series: 'flow_source_lag{source="stalled", instance="a"}', values: 5x40}
+      - {series: 'flow_source_messages_total{source="stalled", outcome="call", instance="a"}', values: 9x40}
+      - {series: 'flow_source_lag{source="busy", instance="a"}', values: 5x40}
+      - {series: 'flow_source_messages_total{source="busy", outcome="call", instance="a"}', values: 0+100x40}
+      - {series: 'flow_source_messages_total{source="late", outcome="missed", instance="a"}', values: 0x30 7x10}
+    promql_expr_test:
+      - expr: count by (alertname, source) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="FlowSourceFailing", source="failing"}', value: 1}
+          - {labels: '{alertname="FlowSourceStalled", source="stalled"}', value: 1}
+          - {labels: '{alertname="FlowSourceMissedMessages", source="late"}', value: 1}
   - name: a sink fails across a change of leader
     interval: 1m
     input_series:
@@ -98,3 +115,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="FlowProcessorBacklog"}', value: 1}
           - {labels: '{alertname="FlowCallsStalled"}', value: 1}
+  - name: the bucket of the continuous backup is down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x20}
+      - {series: 'flow_backup_lag_seconds{instance="a"}', values: 2+60x10 2x9}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="FlowBackupLagging"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 13m
+        exp_samples: []

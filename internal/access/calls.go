@@ -110,6 +110,11 @@ func answer(m *messages.AnswerRequest) []Need {
 	return append(owner(m.Owner), Need{Any: []Right{RunTask}, Call: m.Id, Answers: true, Event: m.Event, Own: true})
 }
 
+// answerSocket requires the permission for the event. Owning the calls is not enough.
+func answerSocket(m *messages.AnswerSocketRequest) []Need {
+	return append(owner(m.Owner), Need{Any: []Right{RunTask}, Answers: true, Event: m.Event})
+}
+
 // readJournal requires READ_SOCKET on a call's processor. Owning the call is not enough, because its
 // journal holds the results of other sockets.
 func readJournal(id string) Need { return Need{Any: []Right{readSocket}, Call: id, OnProcessor: true} }

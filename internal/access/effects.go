@@ -47,6 +47,8 @@ func effectsOfNew(o *messages.Object) (needs []Need) {
 		needs = slices.Concat(needs, savedSteps(spec.Processor), capacity(nil, spec.Processor))
 	case *messages.Object_Sink:
 		needs = exports()
+	case *messages.Object_Source:
+		needs = sourceNeeds(spec.Source)
 	}
 	return needs
 }
@@ -71,7 +73,8 @@ func effectsOfUpdate(m *messages.UpdateRequest) (needs []Need) {
 	if m.Kind == messages.Kind_KIND_NETWORK {
 		needs = append(needs, everywhere(InitDB))
 	}
-	if names(m, "processor.apart", "network.apart", "network.access", "network.oidc", "network.blob_store", "network.blob_secret") || m.Kind == messages.Kind_KIND_TOKEN {
+	if names(m, "processor.apart", "network.apart", "network.access", "network.oidc", "network.blob_store", "network.blob_secret",
+		"network.backup_to", "network.backup_secret", "network.backup_recipients", "network.backup_keep") || m.Kind == messages.Kind_KIND_TOKEN {
 		needs = append(needs, everywhere(All))
 	}
 	return needs
@@ -80,6 +83,8 @@ func effectsOfUpdate(m *messages.UpdateRequest) (needs []Need) {
 // effectsOnStored returns the Need.Then of an update, or nil if the stored object does not matter.
 func effectsOnStored(m *messages.UpdateRequest) func(*messages.Object) []Need {
 	switch {
+	case m.Kind == messages.Kind_KIND_SOURCE:
+		return func(stored *messages.Object) []Need { return sourceNeeds(stored.GetSource()) }
 	case names(m, "plug.source", "plug.target", "plug.type", "plug.argument"):
 		// Rewiring one end of a plug sends other data through the end that stays.
 		return func(stored *messages.Object) []Need {

@@ -45,6 +45,19 @@ func socket[M interface {
 	return requires(func(m M) []Need { return []Need{on(messages.Kind_KIND_SOCKET, m.GetSocket(), right)} })
 }
 
+// schedule returns the rule of a method that stops a named schedule. Resuming one runs its socket.
+func schedule[M interface {
+	proto.Message
+	GetSocket() string
+}]() Rule {
+	return requires(func(m M) []Need {
+		if pause, ok := any(m).(*messages.PauseScheduleRequest); ok && !pause.Paused {
+			return []Need{on(messages.Kind_KIND_SOCKET, m.GetSocket(), RunTask)}
+		}
+		return []Need{on(messages.Kind_KIND_SOCKET, m.GetSocket(), RunTask, "UPDATE_SOCKET")}
+	})
+}
+
 // class returns the rule of a method that acts on the actors of a class. It needs the permission on
 // their processor. A Celery result store needs RUN_TASK on its socket instead, because callers and
 // workers both write to it.
@@ -100,6 +113,7 @@ const (
 	actors     = "/flow.v1.Actors/"
 	journals   = "/flow.v1.Journals/"
 	generators = "/flow.v1.Generators/"
+	recordings = "/flow.v1.Recordings/"
 
 	readSocket Right = "READ_SOCKET"
 	updateUser Right = "UPDATE_USER"
@@ -150,6 +164,9 @@ var methods = map[string]Rule{
 	steers + "Pause":  requires(steer),
 	steers + "Resume": requires(steer),
 	steers + "Answer": requires(answer),
+	steers + "Ask":    requires(answer),
+
+	steers + "AnswerSocket": requires(answerSocket),
 
 	mailboxes + "List":   socket[*messages.ListMailboxesRequest](readSocket),
 	mailboxes + "Update": socket[*messages.UpdateMailboxRequest]("UPDATE_SOCKET"),
@@ -162,6 +179,11 @@ var methods = map[string]Rule{
 	journals + "Get":     requires(func(m *messages.GetJournalRequest) []Need { return []Need{readJournal(m.Id)} }),
 	journals + "Upgrade": requires(upgrade),
 	generators + "Items": call[*messages.ItemsRequest](readSocket),
+
+	recordings + "Get": requires(func(m *messages.GetRecordingRequest) []Need { return []Need{readJournal(m.Id)} }),
+	recordings + "GetProcessor": requires(func(m *messages.GetRecordedProcessorRequest) []Need {
+		return []Need{on(messages.Kind_KIND_PROCESSOR, m.Processor, readSocket)}
+	}),
 
 	objects + "Create":  requires(create),
 	objects + "Update":  requires(update),
@@ -193,6 +215,12 @@ var methods = map[string]Rule{
 		}
 		return []Need{on(messages.Kind_KIND_SOCKET, m.Socket, readSocket)}
 	}),
+
+	// Changing another user's schedule also needs UPDATE_SOCKET, which the methods check.
+	objects + "SetSchedule":      socket[*messages.SetScheduleRequest](RunTask),
+	objects + "PauseSchedule":    schedule[*messages.PauseScheduleRequest](),
+	objects + "DeleteSchedule":   schedule[*messages.DeleteScheduleRequest](),
+	objects + "BackfillSchedule": socket[*messages.BackfillScheduleRequest](RunTask),
 
 	objects + "GetRates":        requires(func(*messages.GetRatesRequest) []Need { return []Need{{Any: []Right{readSocket}}} }),
 	tasks + "SummarizeDead":     {who: filtered},

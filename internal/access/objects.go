@@ -31,7 +31,8 @@ var kinds = map[messages.Kind]verbs{
 		add: []Right{"ADD_SECRET"}, update: []Right{"UPDATE_SECRET"}, delete: []Right{"DELETE_SECRET"},
 	},
 	// A sink gets the results of all the sockets that it names, whoever owns them.
-	messages.Kind_KIND_SINK: {list: []Right{"LS_SOCKETS", readSocket}, get: []Right{readSocket}, add: []Right{InitDB}, update: []Right{InitDB}, delete: []Right{InitDB}},
+	messages.Kind_KIND_SINK:   {list: []Right{"LS_SOCKETS", readSocket}, get: []Right{readSocket}, add: []Right{InitDB}, update: []Right{InitDB}, delete: []Right{InitDB}},
+	messages.Kind_KIND_SOURCE: {list: []Right{"LS_SOCKETS", readSocket}, get: []Right{readSocket}, add: []Right{InitDB}, update: []Right{InitDB}, delete: []Right{InitDB}},
 	messages.Kind_KIND_PROCESSOR: {
 		list: []Right{"LS_PROCESSORS", ViewProcessor}, get: []Right{ViewProcessor, ViewProcessorConfig, ViewProcessorCode},
 		add: []Right{"ADD_PROCESSOR"}, update: []Right{EditProcessorConfig}, delete: []Right{"DELETE_PROCESSOR"},
@@ -72,7 +73,7 @@ func ToSee(kind messages.Kind) []Right {
 	case messages.Kind_KIND_SOCKET, messages.Kind_KIND_QUEUE:
 		return append(all, RunTask, CancelTask)
 	case messages.Kind_KIND_PROCESSOR:
-		return append(all, EditProcessorCode, StartProcessor, StopProcessor, PauseProcessor, ResumeProcessor)
+		return append(all, EditProcessorCode, StartProcessor, StopProcessor, PauseProcessor, ResumeProcessor, lockProcessor, unlockProcessor)
 	}
 	return all
 }
@@ -223,7 +224,11 @@ func managedNeeds(m *messages.UpdateRequest, others func(*messages.Object) []Nee
 	}
 }
 
-const addPrivilege Right = "ADD_PRIVILEGE"
+const (
+	addPrivilege    Right = "ADD_PRIVILEGE"
+	lockProcessor   Right = "LOCK_PROCESSOR"
+	unlockProcessor Right = "UNLOCK_PROCESSOR"
+)
 
 // codeFields are the processor fields that determine which code runs.
 var codeFields = []string{"gitrepo", "branch", "commit", "gittag", "module", "modulepath", "requirements", "build", "python", "overrides",
@@ -249,6 +254,7 @@ func update(m *messages.UpdateRequest) []Need {
 			asked = append(asked, r)
 			need := on(m.Kind, m.Name, r)
 			need.Own = r != All && m.Kind != messages.Kind_KIND_USER || !slices.ContainsFunc(m.Fields, func(f string) bool { return !slices.Contains(selfServiceFields, f) })
+			need.Own = need.Own && r != lockProcessor && r != unlockProcessor // a lock also binds the owner
 			needs = append(needs, need)
 		}
 	}
@@ -270,8 +276,14 @@ func rightToChange(m *messages.UpdateRequest, field string) Right {
 		return All
 	case m.Kind == messages.Kind_KIND_NETWORK && (field == "blob_store" || field == "blob_secret"): // the store receives every blob
 		return All
+	case m.Kind == messages.Kind_KIND_NETWORK && slices.Contains([]string{"backup_to", "backup_secret", "backup_recipients", "backup_keep"}, field): // a backup contains everything
+		return All
 	case m.Kind == messages.Kind_KIND_NODE && field == "enabled":
 		return StartAgent
+	case m.Kind == messages.Kind_KIND_PROCESSOR && field == "lock" && m.Object.GetProcessor().GetLock() == "":
+		return unlockProcessor
+	case m.Kind == messages.Kind_KIND_PROCESSOR && field == "lock":
+		return lockProcessor
 	case m.Kind == messages.Kind_KIND_PROCESSOR && slices.Contains(codeFields, field):
 		return EditProcessorCode
 	case m.Kind == messages.Kind_KIND_PROCESSOR && field == "requested_status":
@@ -288,12 +300,16 @@ var statuses = map[string]Right{"running": StartProcessor, "stopped": StopProces
 // actions maps each Control action to its permissions.
 var actions = map[string][]Right{
 	"start": {StartProcessor}, "stop": {StopProcessor}, "pause": {PauseProcessor}, "resume": {ResumeProcessor},
-	"restart": {StartProcessor}, // plus EditProcessorCode if the branch has new commits
+	"restart":  {StartProcessor}, // plus EditProcessorCode if the branch has new commits
+	"rollback": {EditProcessorCode},
 }
 
 func control(m *messages.ControlRequest) (needs []Need) {
 	for _, r := range actions[m.Action] {
 		needs = append(needs, on(messages.Kind_KIND_PROCESSOR, m.Processor, r))
+	}
+	if m.FollowSettings {
+		needs = append(needs, on(messages.Kind_KIND_PROCESSOR, m.Processor, kinds[messages.Kind_KIND_SOCKET].update...))
 	}
 	return needs
 }

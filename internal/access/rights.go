@@ -37,7 +37,7 @@ const (
 // single lists the individual permissions in display order.
 var single = func() []Right {
 	all := []Right{InitDB, DropDB, StartAgent, RunTask, CancelTask,
-		StartProcessor, StopProcessor, PauseProcessor, ResumeProcessor, "LOCK_PROCESSOR", "UNLOCK_PROCESSOR",
+		StartProcessor, StopProcessor, PauseProcessor, ResumeProcessor, lockProcessor, unlockProcessor,
 		ViewProcessor, ViewProcessorConfig, ViewProcessorCode, EditProcessorConfig, EditProcessorCode,
 		"LS_PROCESSORS", "LS_USERS", "LS_USER", "LS_PLUGS", "LS_SOCKETS", "LS_QUEUES", "LS_AGENTS", "LS_NODES", "LS_SCHEDULERS", "LS_WORKERS", "LS_SECRETS", "LS_AUDIT"}
 	for _, verb := range []string{"ADD_", "UPDATE_", "DELETE_", "READ_"} {

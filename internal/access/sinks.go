@@ -22,6 +22,9 @@ func sinkAddress(s *messages.Sink, set func(field string) bool) []Need {
 		return nil
 	case address.Kind == sinkurl.Socket:
 		return []Need{on(messages.Kind_KIND_SOCKET, sinkurl.SocketOf(address.String()), RunTask)}
+	case address.Kind == sinkurl.Connection:
+		connection, _ := sinkurl.ConnectionOf(s.To)
+		return []Need{on(messages.Kind_KIND_PROCESSOR, connection, RunTask)}
 	case address.UsesNodeIdentity(set("sink.secret") && s.Secret != ""):
 		return []Need{nodeIdentity}
 	case address.Kind != sinkurl.Directory && !set("sink.secret"):

@@ -9,7 +9,8 @@ import (
 )
 
 // statusFields are the processor fields shown to every user who can see the processor.
-var statusFields = []string{"description", "icon", "concurrency", "shortfall", "partition", "builtin_echo", "given_up", "proven", apart}
+var statusFields = []string{"description", "icon", "concurrency", "shortfall", "partition", "builtin_echo", "given_up", "proven", apart,
+	"canary", "canary_run", "lock", "locked_by", "rolled_back"}
 
 // Viewed returns a processor or task as seen by a user who may view its code, its configuration,
 // both or neither. It does not modify o.
@@ -27,7 +28,7 @@ func Viewed(o *messages.Object, code, config bool) *messages.Object {
 		f := fields.Get(i)
 		name := string(f.Name())
 		shown := config || slices.Contains(statusFields, name)
-		if slices.Contains(codeFields, name) || name == "resolved_commit" || name == "serving" {
+		if slices.Contains(codeFields, name) || name == "resolved_commit" || name == "previous_commit" || name == "serving" {
 			shown = code
 		}
 		if !shown && p.Has(f) {

@@ -39,6 +39,16 @@ func (c Config) guard(cluster Cluster, reader *backend.Reader) guard.Config {
 		Latest: func(ctx context.Context) error {
 			return reader.Latest(ctx, nil, func(kv.View, uint64) error { return nil })
 		},
+		Holds: func(ctx context.Context, node messages.NodeID, call messages.CallID) (held bool, err error) {
+			bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+			defer cancel()
+			q := &messages.QueryRequest{Group: uint32(call.Partition()), Query: &messages.QueryRequest_Lease{Lease: &messages.LeaseQuery{Call: call.Bytes(), Node: string(node)}}}
+			if q.Index, err = cluster.ReadIndex(bounded, call.Partition()); err != nil {
+				return false, err
+			}
+			response, err := cluster.Query(bounded, q)
+			return response.GetLease().GetHeld(), err
+		},
 		Propose: func(ctx context.Context, m proto.Message) (*messages.Reply, error) {
 			bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 			defer cancel()

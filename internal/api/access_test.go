@@ -78,8 +78,8 @@ func begin(t *testing.T, closed bool, privileges []string, more ...func(*api.Con
 		id := add("admin", name, messages.Kind_KIND_USER, &messages.Object{Spec: &messages.Object_User{User: u}})
 		sum := sha256.Sum256([]byte("secret"))
 		add(name, name, messages.Kind_KIND_TOKEN, &messages.Object{Spec: &messages.Object_Token{Token: &messages.Token{User: id, Hash: sum[:]}}})
-		unused := []string{"LOCK_PROCESSOR"} // no method needs it
-		for token, only := range map[string]map[string][]string{"owner": {"narrow-owner": unused}, "deputy": {"narrow-admin": unused, "limited": privileges}}[name] {
+		elsewhere := []string{"LOCK_PROCESSOR other"}
+		for token, only := range map[string]map[string][]string{"owner": {"narrow-owner": elsewhere}, "deputy": {"narrow-admin": elsewhere, "limited": privileges}}[name] {
 			add(name, token, messages.Kind_KIND_TOKEN, &messages.Object{Spec: &messages.Object_Token{Token: &messages.Token{User: id, Hash: sum[:], Privileges: only}}})
 		}
 		if name == "admin" {

@@ -72,6 +72,9 @@ type Config struct {
 	// UI are the files of the web UI, served at /ui/. nil: there is none.
 	UI fs.FS
 
+	// Mounted has handlers, by path, that do their own authentication. No middleware applies to them.
+	Mounted map[string]http.Handler
+
 	// Backup writes backups of the network. nil: there are none.
 	Backup operations.Backup
 
@@ -79,6 +82,10 @@ type Config struct {
 	Blobs blobs.Store
 	// CheckBlobStore tests an S3 address with the named secret. It may be nil.
 	CheckBlobStore func(ctx context.Context, address, secret string) error
+	// CheckBackup tests the keys and the bucket in a network's backup settings. It may be nil.
+	CheckBackup func(context.Context, *messages.Network) error
+	// QueryLeader sends a query to a partition's leader. If it is nil, sources have no reports.
+	QueryLeader func(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error)
 	// SQL runs the statements of flow.v1.Tables. nil: nothing does.
 	SQL tables.Engine
 
@@ -188,7 +195,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	}))
 	model := objects.New(cluster, reader, source, network, guard, tasks)
 	model.Blobs = calls.Blobs
-	model.CheckBlobStore = config.CheckBlobStore
+	model.CheckBlobStore, model.CheckBackup, model.QueryLeader = config.CheckBlobStore, config.CheckBackup, config.QueryLeader
 	tasks.Expressions, tasks.Evaluator = config.Expressions, model
 	stored := metrics.New(cluster, reader, guard)
 	stored.Demand, calls.Demand = config.Demand, config.Demand
@@ -200,6 +207,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewActorsHandler(actors, options...))
 	durable := journals.New(calls, cluster, reader, waiting)
 	paths.service(messagesconnect.NewJournalsHandler(durable, options...))
+	paths.service(messagesconnect.NewRecordingsHandler(durable.Recordings(guard), options...))
 	paths.service(messagesconnect.NewGeneratorsHandler(durable, options...))
 	paths.service(messagesconnect.NewTablesHandler(tables.New(config.SQL, tables.Sources{Calls: calls, Letters: dead, Objects: model, Actors: actors, Metrics: stored, Guard: guard}), options...))
 	paths.service(messagesconnect.NewOperationsHandler(operationsHandler{operations.New(cluster, replica, config.Backup), calls.Blobs}, options...))
@@ -226,7 +234,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		Taken:         functions.Takes,
 	})
 	return &API{objects: model,
-		Handler:     onLargeStack(drained(reportProtocol(routed))),
+		Handler:     mount(config.Mounted, onLargeStack(drained(reportProtocol(routed)))),
 		guard:       guard,
 		tasks:       tasks,
 		blobs:       calls.Blobs,

@@ -95,3 +95,14 @@ func (p *paths) instead(path string) string {
 	}
 	return "see GET / for an overview, and docs/reference/api.md for the methods"
 }
+
+// mount serves the paths of Config.Mounted, and passes other requests to next.
+func mount(handlers map[string]http.Handler, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if h, ok := handlers[r.URL.Path]; ok {
+			h.ServeHTTP(w, r)
+		} else {
+			next.ServeHTTP(w, r)
+		}
+	})
+}

@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/messages"
@@ -83,5 +85,52 @@ func TestRequestsRunAsTheProcessor(t *testing.T) {
 	r := call("sample.emit_one", 1)
 	if err := s.API.Resolve(t.Context(), messages.NewCallID("parent", 1, 0), own.Id, s.Commit, []*messages.Request{r}); err != nil || r.Rejected.GetType() != messages.FailureDenied {
 		t.Errorf("after the name moved to another user's socket: got %v, %v", r, err)
+	}
+}
+
+func TestAnswersOfFunctionsNeedThePermissionForTheEvent(t *testing.T) {
+	s := access(t, nil)
+	s.RaiseLevel()
+	admins := &messages.Object{Id: uuid.NewString(), Name: "other.proc", Kind: messages.Kind_KIND_PROCESSOR, Owner: "admin", Spec: &messages.Object_Processor{
+		Processor: &messages.Processor{Gitrepo: "file:///repo", Module: "pyfi.processors.sample", Concurrency: 2, ResolvedCommit: s.Commit}}}
+	s.Must(messages.Meta, &messages.Create{Object: admins, Functions: s.functionsOf(admins.Kind)})
+	var own *messages.Object // belongs to a user who has no permission on events
+	if err := s.View(t.Context(), func(view kv.View, _ uint64) error {
+		own, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, "proc1")
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	_, body := s.post("Tasks/Submit", `{"workflow": "{\"event\": \"approved\"}"}`, tokenOf("admin"))
+	var waiting messages.SubmitResponse
+	if err := protojson.Unmarshal([]byte(body), &waiting); err != nil {
+		t.Fatal(body)
+	}
+	const answer, all = messages.RequestKind_REQUEST_ANSWER, messages.RequestKind_REQUEST_ANSWER_SOCKET
+	for name, row := range map[string]struct {
+		from     *messages.Object
+		request  *messages.Request
+		rejected string
+	}{
+		"another user's call":       {own, &messages.Request{Kind: answer, Target: waiting.Id}, messages.FailureDenied},
+		"an ask of that call":       {own, &messages.Request{Kind: messages.RequestKind_REQUEST_ASK, Target: waiting.Id}, messages.FailureDenied},
+		"its own socket":            {own, &messages.Request{Kind: all, Target: "sample.emit_one"}, messages.FailureDenied},
+		"its child":                 {own, &messages.Request{Kind: answer, Of: 1}, ""},
+		"any call, as an admin":     {admins, &messages.Request{Kind: answer, Target: waiting.Id}, ""},
+		"a malformed ID":            {admins, &messages.Request{Kind: answer, Target: "order-7"}, messages.FailureInvalid},
+		"a function without events": {admins, &messages.Request{Kind: all, Target: "sample.emit_one"}, messages.FailureInvalid},
+	} {
+		r := row.request
+		r.Event = "approved"
+		if err := s.API.Resolve(t.Context(), messages.NewCallID("parent", 1, 0), row.from.Id, s.Commit, []*messages.Request{r}); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		if r.Rejected.GetType() != row.rejected || r.Rejected == nil && (r.Partition == 0 || r.AnyOwner != (row.from == admins)) {
+			t.Errorf("%s: resolved as %v, want the rejection %q", name, r, row.rejected)
+		}
+	}
+	r := &messages.Request{Kind: answer, Target: waiting.Id, Event: "approved"}
+	if err := s.API.Resolve(guard.FromWorkerNode(t.Context()), messages.NewCallID("parent", 1, 0), admins.Id, s.Commit, []*messages.Request{r}); err != nil || r.Rejected.GetType() != messages.FailureDenied {
+		t.Errorf("an admin's function on a worker node: got %v, %v, want a denial", r, err)
 	}
 }

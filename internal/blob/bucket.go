@@ -17,3 +17,17 @@ type Bucket interface {
 	// List calls visit for each key that starts with prefix.
 	List(ctx context.Context, prefix string, visit func(key string)) error
 }
+
+// Archive is an object store for objects that are written once, and whose size is not known in advance.
+type Archive interface {
+	// Create stores an object when data ends. It returns fs.ErrExist if the key is taken.
+	Create(ctx context.Context, key string, data io.Reader) error
+	// Read returns fs.ErrNotExist only if the store reports that the key is unknown.
+	Read(ctx context.Context, key string) (io.ReadCloser, error)
+	Delete(ctx context.Context, key string) error
+	// Scan calls visit in order for each key that starts with prefix and sorts after the given key,
+	// until visit returns false.
+	Scan(ctx context.Context, prefix, after string, visit func(key string) bool) error
+	// Folders returns the distinct first path elements of the keys.
+	Folders(ctx context.Context) ([]string, error)
+}

@@ -1,5 +1,5 @@
 // Package builtin implements the functions that are part of the node: the evaluator of expressions,
-// and the connections to HTTP services, databases, mail servers and file stores.
+// and the connections to HTTP services, databases, mail servers, file stores and brokers.
 //
 // They run in a worker process like any other function. That process is the node's own program, so
 // it needs no interpreter. A connection's variables fix what it can reach, and no argument can
@@ -12,17 +12,19 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
+	"github.com/elasticcode/flow/internal/broker"
 	"github.com/elasticcode/flow/internal/builtin/catalog"
 	"github.com/elasticcode/flow/messages"
 )
 
 // Limits of connections.
 const (
-	maxContent = 16 << 20        // bytes of a response, a query's rows or a file
-	ioTimeout  = 5 * time.Minute // for one request, statement, email or file operation
+	maxContent = catalog.MaxContent // bytes of a response, a query's rows or a file
+	ioTimeout  = 5 * time.Minute    // for one request, statement, email or file operation
 )
 
 // settings is the configuration of a worker.
@@ -30,17 +32,11 @@ type settings struct {
 	Source     string            `json:"module"`
 	Variables  map[string]string `json:"variables"`
 	Restricted bool              `json:"restricted"` // a user who is not an admin configured it
+	Blobs      string            `json:"blobs"`      // the directory with the input blobs of the running call
 }
 
 // require returns an error that names the first missing variable.
-func (s settings) require(names ...string) error {
-	for _, name := range names {
-		if s.Variables[name] == "" {
-			return fmt.Errorf("the variable %[1]s is not set; set it with --secret %[1]s=SECRET_NAME or --env %[1]s=VALUE", name)
-		}
-	}
-	return nil
-}
+func (s settings) require(names ...string) error { return s.connection().Require(names...) }
 
 // function runs one call, and returns a result that has a JSON form.
 type function func(ctx context.Context, c *call) (any, error)
@@ -60,6 +56,8 @@ func open(s settings) (map[string]function, error) {
 		return openFiles(s)
 	case catalog.S3:
 		return openS3(s)
+	case catalog.Kafka, catalog.RabbitMQ, catalog.SQS:
+		return openBroker(s)
 	}
 	return nil, errors.New("this node does not support this built-in function; upgrade the node")
 }
@@ -140,7 +138,25 @@ func tooLargef(format string, args ...any) error {
 // failureOf classifies an error. One without a type of its own comes from the network or the disk.
 func failureOf(err error) *failure {
 	f, _ := errors.AsType[*failure](err)
+	if dial, ok := errors.AsType[*net.OpError](err); ok && f == nil && errors.Is(dial, broker.ErrForbidden) {
+		f = &failure{kind: "Forbidden", message: dial.Err.Error()}
+	}
 	return cmp.Or(f, &failure{kind: "ConnectionError", message: err.Error(), retry: true})
+}
+
+// masked returns an error whose message has passed through hide. It returns nil for nil.
+func masked(err error, hide func(string) string) error {
+	if err == nil {
+		return nil
+	}
+	f := *failureOf(err)
+	f.message = hide(f.message)
+	return &f
+}
+
+// withPrefix returns an error of the same type, whose message starts with a prefix. It returns nil for nil.
+func withPrefix(prefix string, err error) error {
+	return masked(err, func(message string) string { return prefix + ": " + message })
 }
 
 // plainText returns a JSON string without its quotes, and any other JSON value as it is.

@@ -3,43 +3,21 @@ package builtin
 import (
 	"net"
 	"net/http"
-	"net/netip"
-	"strings"
-	"syscall"
 	"time"
+
+	"github.com/elasticcode/flow/internal/broker"
 )
 
-const dialTimeout = 30 * time.Second
+const dialTimeout = broker.DialTimeout
 
-// dialer returns the dialer of a connection. A restricted one checks each address after the name was
-// resolved, so a name that later resolves to another address gains nothing.
-func (s settings) dialer() *net.Dialer {
-	d := &net.Dialer{Timeout: dialTimeout}
-	if s.Restricted {
-		d.Control = func(network, address string, _ syscall.RawConn) error { return checkAddress(network, address) }
-	}
-	return d
+// connection returns the settings in the form that sources and sinks use too.
+func (s settings) connection() broker.Settings {
+	return broker.Settings{Type: s.Source, Variables: s.Variables, Restricted: s.Restricted}
 }
+
+func (s settings) dialer() *net.Dialer { return s.connection().Dialer() }
 
 // transport returns an HTTP transport that uses the connection's dialer, and no proxy.
 func (s settings) transport() *http.Transport {
 	return &http.Transport{DialContext: s.dialer().DialContext, ForceAttemptHTTP2: true, TLSHandshakeTimeout: dialTimeout, IdleConnTimeout: time.Minute}
-}
-
-// checkAddress rejects the addresses that lead to the node's own machine or to a cloud's metadata
-// service. Private networks are allowed, because most databases and internal services are there.
-func checkAddress(network, address string) error {
-	if to, err := netip.ParseAddrPort(address); err == nil && strings.HasPrefix(network, "tcp") && !isLocal(to.Addr()) {
-		return nil
-	}
-	return forbiddenf("cannot connect to %s: loopback addresses, link-local addresses and Unix sockets are allowed only if an admin created the connection", address)
-}
-
-func isLocal(ip netip.Addr) bool {
-	ip = ip.Unmap().WithZone("")
-	if netip.MustParsePrefix("64:ff9b::/96").Contains(ip) { // NAT64 embeds an IPv4 address
-		ip = netip.AddrFrom4([4]byte(ip.AsSlice()[12:]))
-	}
-	return !ip.IsGlobalUnicast() || netip.MustParsePrefix("0.0.0.0/8").Contains(ip) ||
-		ip == netip.MustParseAddr("fd00:ec2::254") || ip == netip.MustParseAddr("100.100.100.200") // metadata services outside the link-local ranges
 }

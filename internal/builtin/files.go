@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -31,7 +32,7 @@ func openFiles(s settings) (map[string]function, error) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() || !filepath.IsAbs(dir) {
 		return nil, fmt.Errorf("the variable DIRECTORY must be the absolute path of a directory on this node, got %s", dir)
 	}
-	return storageFunctions(directory(dir)), nil
+	return storageFunctions(s, directory(dir)), nil
 }
 
 // within runs an operation on a path, and classifies its error. The directory is opened each time,
@@ -52,6 +53,18 @@ func (d directory) within(name string, do func(*os.Root) error) error {
 		return forbiddenf("the path %.200q has a symbolic link that leads outside the connection's directory", name)
 	}
 	return &failure{kind: "FileError", message: err.Error(), retry: true}
+}
+
+func (d directory) probe(context.Context) (string, error) {
+	f, err := os.Open(string(d))
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	if _, err := f.ReadDir(1); err != nil && !errors.Is(err, io.EOF) {
+		return "", err
+	}
+	return "listed the directory", nil
 }
 
 func (d directory) walk(_ context.Context, folder string, deep bool, visit func(file) error) error {

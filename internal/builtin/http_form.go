@@ -2,20 +2,8 @@ package builtin
 
 import (
 	"encoding/json"
-	"mime"
 	"net/url"
 )
-
-// encodeBody encodes a body that is not a string. It uses JSON unless the content type is that of a form.
-func encodeBody(body json.RawMessage, contentType string) (string, error) {
-	switch kind, _, _ := mime.ParseMediaType(contentType); kind {
-	case "application/x-www-form-urlencoded":
-		return encodeForm(body)
-	case "multipart/form-data":
-		return "", invalidf("a body of the type multipart/form-data must be a string that is already encoded")
-	}
-	return string(body), nil
-}
 
 func encodeForm(body json.RawMessage) (string, error) {
 	var fields map[string]json.RawMessage

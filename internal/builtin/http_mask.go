@@ -13,8 +13,8 @@ const shortestMasked = 8
 
 // maskOf returns a replacer that hides the parts of an HTTP connection's settings. The node masks only
 // whole secrets, but an error page often repeats a single part, such as the path of a webhook.
-func maskOf(base baseURL, header http.Header, password string) *strings.Replacer {
-	parts := []string{password, strings.Trim(base.Path, "/"), strings.Trim(base.EscapedPath(), "/")}
+func maskOf(base baseURL, header http.Header, passwords ...string) *strings.Replacer {
+	parts := append([]string{strings.Trim(base.Path, "/"), strings.Trim(base.EscapedPath(), "/")}, passwords...)
 	for _, values := range base.Query() {
 		for _, value := range values {
 			parts = append(parts, value, url.QueryEscape(value))

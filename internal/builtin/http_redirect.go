@@ -28,7 +28,7 @@ func (h *service) follow(ctx context.Context, r *httpRequest) (*http.Response, e
 		return nil, err
 	}
 	for range maxRedirects + 1 {
-		response, err := h.send(ctx, r, jar.Cookies(r.url))
+		response, err := h.sendAuthorized(ctx, r, jar.Cookies(r.url))
 		if err != nil || !isRedirect(response) {
 			return response, err
 		}

@@ -23,9 +23,23 @@ type httpResponse struct {
 	Headers  map[string]string `json:"headers"`
 	Body     any               `json:"body"`
 	Encoding string            `json:"encoding,omitempty"` // base64 if the body is not text
+	Filename string            `json:"filename,omitempty"`
+	Pages    int               `json:"pages,omitempty"`
+
+	header http.Header
 }
 
-func statusFailure(response *http.Response, body string) error {
+// statuses is one HTTP status, or a list of them.
+type statuses []int
+
+func (s *statuses) UnmarshalJSON(text []byte) error {
+	if text[0] != '[' {
+		text = slices.Concat([]byte("["), text, []byte("]"))
+	}
+	return json.Unmarshal(text, (*[]int)(s))
+}
+
+func statusFailure(response *http.Response, body string) *failure {
 	f := &failure{kind: "HTTPClientError", message: "the server responded with " + response.Status}
 	if text := strings.TrimSpace(strings.ToValidUTF8(body[:min(len(body), 500)], "")); text != "" {
 		f.message += ": " + text
@@ -37,18 +51,43 @@ func statusFailure(response *http.Response, body string) error {
 	return f
 }
 
-func describe(response *http.Response, body []byte) httpResponse {
-	r := httpResponse{Status: response.StatusCode, Headers: map[string]string{}, Body: string(body)}
+// describe returns the result for a response. The body of an accepted error is seldom in the requested
+// format, so it is read as with the format auto.
+func describe(response *http.Response, body []byte, format string) (httpResponse, error) {
+	r := httpResponse{Status: response.StatusCode, Headers: map[string]string{}, header: response.Header}
 	for name, values := range response.Header {
 		r.Headers[strings.ToLower(name)] = strings.Join(values, ", ")
 	}
-	switch kind, _, _ := mime.ParseMediaType(response.Header.Get("Content-Type")); {
-	case !utf8.Valid(body):
-		r.Body, r.Encoding = body, "base64"
-	case strings.HasSuffix(kind, "json") && json.Valid(body):
-		r.Body = json.RawMessage(body)
+	contentType := response.Header.Get("Content-Type")
+	kind, parameters, _ := mime.ParseMediaType(contentType)
+	if format == "auto" || r.Status >= http.StatusBadRequest {
+		format, body = "auto", toUTF8(body, contentType)
+	} else if r.Filename = filenameOf(response.Header); format != "base64" {
+		body = toUTF8(body, mime.FormatMediaType("text/plain", parameters))
 	}
-	return r
+	switch {
+	case format == "base64" || format == "auto" && !utf8.Valid(body):
+		r.Body, r.Encoding = body, "base64"
+	case !utf8.Valid(body):
+		return r, &failure{kind: "InvalidResponse", message: "the response is not text in a known encoding; read it with response_format base64"}
+	case (format == "json" || format == "auto" && strings.HasSuffix(kind, "json")) && json.Valid(body):
+		r.Body = json.RawMessage(body)
+	case format != "json":
+		r.Body = string(body)
+	case len(body) > 0:
+		return r, &failure{kind: "InvalidResponse", message: "the response is not valid JSON; read it with response_format text"}
+	}
+	return r, nil
+}
+
+// filenameOf returns the file name in a Content-Disposition header without its folders, or "".
+func filenameOf(header http.Header) string {
+	_, parameters, _ := mime.ParseMediaType(header.Get("Content-Disposition"))
+	name := parameters["filename"]
+	if name = name[strings.LastIndexAny(name, `/\`)+1:]; name == "." || name == ".." {
+		return ""
+	}
+	return name
 }
 
 // retryAfter returns the delay in a Retry-After header, or 0. A date is compared with the server's own

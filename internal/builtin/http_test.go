@@ -110,22 +110,6 @@ func TestHTTPErrorsHideTheSettings(t *testing.T) {
 	c.want("request", `{"path": "moved"}`, `"/%zz/***/moved?key=***"`)
 }
 
-// This test only classifies addresses. It connects to none of them.
-func TestLocalAddressesAreRecognized(t *testing.T) {
-	for address, allowed := range map[string]bool{
-		"127.0.0.1:80": false, "127.8.8.8:80": false, "[::1]:80": false, "[::ffff:127.0.0.1]:80": false, "0.0.0.0:80": false, "0.1.2.3:80": false, "[::]:80": false,
-		"169.254.1.2:80": false, "[fe80::1%eth0]:80": false, "[64:ff9b::7f00:1]:80": false, "[fd00:ec2::254]:80": false, "100.100.100.200:80": false, "224.0.0.1:80": false, "name:80": false,
-		"192.0.2.1:443": true, "10.1.2.3:5432": true, "[2001:db8::1]:443": true, "[fd12::1]:80": true, "[64:ff9b::c000:201]:80": true,
-	} {
-		if err := checkAddress("tcp", address); (err == nil) != allowed {
-			t.Errorf("%s: got %v, want allowed = %t", address, err, allowed)
-		}
-	}
-	if checkAddress("unix", "/nonexistent/socket") == nil {
-		t.Error("a Unix socket is allowed")
-	}
-}
-
 func TestRestrictedConnectionsCannotReachLoopback(t *testing.T) {
 	server := httptest.NewUnstartedServer(nil)
 	var connections atomic.Int32
@@ -142,8 +126,18 @@ func TestRestrictedConnectionsCannotReachLoopback(t *testing.T) {
 		{"mail", "send", `{"to": "a@example.com", "subject": "", "body": ""}`, map[string]string{"HOST": host, "PORT": port, "FROM": "b@example.com"}},
 		{"mail", "send", `{"to": "a@example.com", "subject": "", "body": ""}`, map[string]string{"HOST": host, "PORT": port, "FROM": "b@example.com", "TLS": "implicit"}},
 		{"s3", "list", `{}`, map[string]string{"ENDPOINT": server.URL, "BUCKET": "b", "ACCESS_KEY_ID": "a", "SECRET_ACCESS_KEY": "s"}},
+		{"http", "request", `{}`, map[string]string{"URL": server.URL, "TOKEN_URL": server.URL + "/token", "CLIENT_ID": "id", "CLIENT_SECRET": "s"}},
+		{"kafka", "publish", `{"value": 1, "topic": "t"}`, map[string]string{"URL": "kafka://" + host + ":" + port}},
+		{"rabbitmq", "publish", `{"value": 1, "topic": "t"}`, map[string]string{"URL": "amqp://" + host + ":" + port}},
+		{"sqs", "publish", `{"value": 1, "topic": "t"}`, map[string]string{"ENDPOINT": server.URL, "ACCESS_KEY_ID": "id", "SECRET_ACCESS_KEY": "s"}},
 	} {
-		connect(t, settings{Source: c.source, Variables: c.variables, Restricted: true}).want(c.function, c.named, "Forbidden: cannot connect to "+host)
+		restricted := connect(t, settings{Source: c.source, Variables: c.variables, Restricted: true})
+		want := "Forbidden: cannot connect to " + host
+		if c.variables["TOKEN_URL"] != "" {
+			want = "Forbidden: cannot get an OAuth 2 token: cannot connect to " + host
+		}
+		restricted.want(c.function, c.named, want)
+		restricted.want("check", `{}`, "allowed only if an admin created the connection")
 	}
 	if n := connections.Load(); n > 0 {
 		t.Errorf("the server got %d connections", n)

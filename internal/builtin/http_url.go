@@ -64,6 +64,22 @@ func (b baseURL) resolve(path string, query map[string]json.RawMessage) (*url.UR
 	return u, nil
 }
 
+// link returns the URL that a link in the response from an address refers to. The link's query is
+// changed only if the base URL has parameters, because its form can matter to the server.
+func (b baseURL) link(from *url.URL, text string) (*url.URL, error) {
+	u, err := from.Parse(strings.ReplaceAll(text, " ", "%20"))
+	if err != nil {
+		return nil, &failure{kind: "InvalidResponse", message: "the link to the next page is not a valid URL"}
+	}
+	if preserveEscapes(u); !b.contains(u) {
+		return nil, forbiddenf("the link to the next page leads outside the connection's URL, to %s://%s", u.Scheme, u.Host)
+	}
+	if b.RawQuery != "" {
+		return b.resolve(u.String(), nil)
+	}
+	return u, nil
+}
+
 // notInPath matches the characters that must be escaped in a path.
 var notInPath = regexp.MustCompile(`[^A-Za-z0-9._~!$&'()*+,;=:@/%\[\]-]`)
 

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -8,6 +9,7 @@ import (
 	"errors"
 	netmail "net/mail"
 	"net/textproto"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,11 +21,15 @@ import (
 // maxRecipients limits the recipients of one email. Every SMTP server must accept this many.
 const maxRecipients = 100
 
+const maxAttachments = 100
+
 // mailer is a connection to an SMTP server, with a fixed sender.
 type mailer struct {
 	from    *netmail.Address
 	host    string
 	options []mail.Option
+	login   bool
+	blobs   string // as in settings
 }
 
 func openMail(s settings) (map[string]function, error) {
@@ -60,7 +66,23 @@ func openMail(s settings) (map[string]function, error) {
 	if _, err := mail.NewClient(s.Variables["HOST"], options...); err != nil {
 		return nil, err
 	}
-	return map[string]function{"send": (&mailer{from, s.Variables["HOST"], options}).send}, nil
+	m := &mailer{from: from, host: s.Variables["HOST"], options: options, login: s.Variables["USERNAME"] != "", blobs: s.Blobs}
+	return map[string]function{"send": m.send, catalog.Check: s.checkWith(m.probe)}, nil
+}
+
+func (m *mailer) probe(ctx context.Context) (string, error) {
+	client, err := mail.NewClient(m.host, append(slices.Clone(m.options), mail.WithTimeout(checkTimeout))...)
+	if err != nil {
+		return "", err
+	}
+	if err := client.DialWithContext(ctx); err != nil {
+		return "", mailFailure(err)
+	}
+	_ = client.Close() // the login is what matters
+	if m.login {
+		return "logged in to the mail server", nil
+	}
+	return "connected to the mail server", nil
 }
 
 // addresses is one email address, several separated by commas, or a list of them.
@@ -96,6 +118,7 @@ type mailArguments struct {
 	Subject, Body string
 	HTML          bool
 	ReplyTo       string `json:"reply_to"`
+	Attachments   json.RawMessage
 }
 
 func (m *mailer) send(ctx context.Context, c *call) (any, error) {
@@ -162,5 +185,20 @@ func (m *mailer) compose(args mailArguments) (*mail.Msg, error) {
 	}
 	message.Subject(args.Subject)
 	message.SetBodyString(kind, args.Body)
-	return message, nil
+	return message, m.attach(message, fieldValues(args.Attachments))
+}
+
+func (m *mailer) attach(message *mail.Msg, files []json.RawMessage) error {
+	if len(files) > maxAttachments {
+		return invalidf("the email has too many attachments: %d (limit %d)", len(files), maxAttachments)
+	}
+	reader := &contentReader{blobs: m.blobs}
+	for _, value := range files {
+		file, err := reader.attachment(value)
+		if err != nil {
+			return withPrefix("attachments", err)
+		}
+		message.AttachReadSeeker(file.name, bytes.NewReader(file.content), mail.WithFileContentType(mail.ContentType(file.contentType)))
+	}
+	return nil
 }

@@ -62,7 +62,7 @@ func work() error {
 		},
 	}
 	return serve(context.Background(), l, func(source string) {
-		if source == catalog.Expr {
+		if source == catalog.Expr || source == catalog.HTTP { // which evaluates expressions to paginate
 			limitMemory()
 		}
 	})

@@ -11,14 +11,14 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/elasticcode/flow/internal/broker/awsaccount"
 )
 
-// bucket is a store in S3, or in a compatible service. It uses only the connection's own keys, and
-// never the node's credentials or its cloud role.
+// bucket is a store in S3, or in a compatible service.
 type bucket struct {
 	client *s3.Client
 	name   string
@@ -26,13 +26,17 @@ type bucket struct {
 }
 
 func openS3(s settings) (map[string]function, error) {
-	if err := s.require("BUCKET", "ACCESS_KEY_ID", "SECRET_ACCESS_KEY"); err != nil {
+	if err := s.require("BUCKET"); err != nil {
+		return nil, err
+	}
+	account, err := awsaccount.Load(context.Background(), s.connection())
+	if err != nil {
 		return nil, err
 	}
 	v := s.Variables
 	options := s3.Options{
-		Region:      cmp.Or(v["REGION"], "us-east-1"),
-		Credentials: credentials.NewStaticCredentialsProvider(v["ACCESS_KEY_ID"], v["SECRET_ACCESS_KEY"], ""),
+		Region:      account.Region,
+		Credentials: account.Credentials,
 		HTTPClient:  &http.Client{Transport: s.transport(), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
 		Retryer:     aws.NopRetryer{}, // the call is retried instead
 
@@ -50,7 +54,12 @@ func openS3(s settings) (map[string]function, error) {
 	if prefix := strings.Trim(v["PREFIX"], "/"); prefix != "" {
 		b.prefix = prefix + "/"
 	}
-	return storageFunctions(b), nil
+	return storageFunctions(s, b), nil
+}
+
+func (b *bucket) probe(ctx context.Context) (string, error) {
+	_, err := b.client.ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &b.name, Prefix: &b.prefix, MaxKeys: aws.Int32(1)})
+	return "listed the bucket", s3Failure(".", err)
 }
 
 func (b *bucket) walk(ctx context.Context, folder string, deep bool, visit func(file) error) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/elasticcode/flow/internal/broker/postgres"
 	"github.com/elasticcode/flow/internal/builtin/catalog"
 )
 
@@ -23,36 +24,21 @@ type database struct {
 }
 
 func openSQL(s settings) (map[string]function, error) {
-	if err := s.require("DSN"); err != nil {
-		return nil, err
-	}
-	config, err := s.parseDSN()
+	config, err := postgres.Config(s.connection())
 	if err != nil {
 		return nil, err
 	}
-	config.DialFunc = s.dialer().DialContext
-	config.RuntimeParams["client_encoding"] = "UTF8"
 	d := &database{config, pgtype.NewMap()}
-	return map[string]function{"query": d.query, "execute": d.execute}, nil
+	return map[string]function{"query": d.query, "execute": d.execute, catalog.Check: s.checkWith(d.probe, config.Password)}, nil
 }
 
-// restrictedParameters are those that the DSN of a restricted connection can have. Some others, such as
-// passfile and sslkey, make the driver read a file on the node.
-var restrictedParameters = []string{"host", "port", "dbname", "user", "password", "application_name", "channel_binding", "connect_timeout", "options",
-	"require_auth", "search_path", "sslmode", "sslnegotiation", "sslsni", "statement_timeout", "target_session_attrs", "timezone"}
-
-func (s settings) parseDSN() (*pgconn.Config, error) {
-	var options pgconn.ParseConfigOptions
-	reason := "the variable DSN must be a PostgreSQL address, such as postgres://USER:PASSWORD@HOST/DATABASE"
-	if s.Restricted {
-		options.ConnStringAllowedKeys = restrictedParameters
-		reason += "; only an admin can use parameters other than " + strings.Join(restrictedParameters, ", ")
-	}
-	config, err := pgconn.ParseConfigWithOptions(strings.TrimSpace(s.Variables["DSN"]), options)
+func (d *database) probe(ctx context.Context) (string, error) {
+	conn, err := d.connect(ctx)
 	if err != nil {
-		return nil, errors.New(reason) // the driver's error could contain the password
+		return "", sqlFailure(err)
 	}
-	return config, nil
+	_ = conn.Close(ctx) // the login is what matters
+	return "logged in to the database", nil
 }
 
 // unsetPostgresDefaults keeps the driver from adding the node's PostgreSQL settings to a connection's.

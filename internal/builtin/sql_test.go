@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"github.com/elasticcode/flow/internal/broker/postgres"
 	"github.com/elasticcode/flow/internal/sink/sinktest"
 )
 
@@ -40,7 +41,7 @@ func TestSQLDoesNotUseTheNodesCredentials(t *testing.T) {
 		{dsn + "&passfile=" + url.QueryEscape(passfile), true, "rejected"},
 		{"host=db.invalid user=a passfile='" + passfile + "'", true, "rejected"},
 	} {
-		config, err := settings{Variables: map[string]string{"DSN": c.dsn}, Restricted: c.restricted}.parseDSN()
+		config, err := postgres.Config(settings{Variables: map[string]string{"DSN": c.dsn}, Restricted: c.restricted}.connection())
 		got := "rejected"
 		if err == nil {
 			got = config.Password
@@ -54,7 +55,7 @@ func TestSQLDoesNotUseTheNodesCredentials(t *testing.T) {
 }
 
 // postgres starts a server, and returns the settings of a connection to it.
-func postgres(t *testing.T) settings {
+func sqlSettings(t *testing.T) settings {
 	server, missing := sinktest.Postgres(t)
 	if server == nil {
 		sinktest.Skipped(t, missing)
@@ -64,7 +65,11 @@ func postgres(t *testing.T) settings {
 }
 
 func TestSQLOnPostgres(t *testing.T) {
-	c := connect(t, postgres(t))
+	s := sqlSettings(t)
+	c := connect(t, s)
+	c.want("check", `{}`, `{"ok":true,"message":"logged in to the database"}`)
+	wrong := settings{Source: "sql", Variables: map[string]string{"DSN": strings.Replace(s.Variables["DSN"], "flow:", "flow:wrong", 1)}}
+	connect(t, wrong).want("check", `{}`, `{"ok":false,"message":"password authentication failed`)
 	c.want("execute", `{"sql": "create table due (id bigint, name text, price numeric, paid bool, day date, at timestamptz, extra jsonb, tags text[])"}`, `{"rows_affected":0}`)
 	c.want("execute", `{"sql": "insert into due values ($1, $2, $3, $4, $5, $6, $7, $8), (2, $9, 'NaN', $10, null, null, null, '{}')",
 		"params": [9223372036854775807, "'); drop table due; --é", 1.50, true, "2026-01-02", "2026-01-02T04:04:05+01:00", {"a": [1]}, ["x,\"y\\", null, ""], "", null]}`, `{"rows_affected":2}`)
@@ -87,7 +92,7 @@ func TestSQLOnPostgres(t *testing.T) {
 }
 
 func TestSQLResultsKeepTheirShape(t *testing.T) {
-	c := connect(t, postgres(t))
+	c := connect(t, sqlSettings(t))
 	for _, sql := range []string{"create type status as enum ('new', 'paid')", "create domain amount as numeric", "create table orders (id int unique deferrable initially deferred)",
 		"vacuum orders", "create index concurrently on orders (id)", "do $$ begin insert into orders values (1); commit; end $$", "-- nothing"} {
 		c.want("execute", `{"sql": "`+sql+`"}`, `{"rows_affected":0}`)
@@ -117,10 +122,12 @@ func TestSQLResultsKeepTheirShape(t *testing.T) {
 
 // A killed worker cannot send a cancel request. The server sees only that the socket has closed.
 func TestSQLOfAKilledWorkerIsRolledBack(t *testing.T) {
-	config, err := postgres(t).parseDSN()
+	config, err := postgres.Config(sqlSettings(t).connection())
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Until the server notices the closed connection, the two sessions wait for each other.
+	config.RuntimeParams["deadlock_timeout"] = "2min"
 	other, err := pgconn.ConnectConfig(t.Context(), config)
 	if err != nil {
 		t.Fatal(err)

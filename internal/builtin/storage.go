@@ -24,6 +24,8 @@ type store interface {
 	walk(ctx context.Context, folder string, deep bool, visit func(file) error) error
 	read(ctx context.Context, name string) ([]byte, error)
 	write(ctx context.Context, name string, content []byte) error
+	// probe is as in checkWith.
+	probe(ctx context.Context) (string, error)
 }
 
 type file struct {
@@ -35,9 +37,9 @@ type file struct {
 // storage implements the functions that files and s3 share.
 type storage struct{ store store }
 
-func storageFunctions(s store) map[string]function {
-	f := storage{s}
-	return map[string]function{"list": f.list, "read": f.read, "write": f.write, "watch": f.watch}
+func storageFunctions(s settings, files store) map[string]function {
+	f := storage{files}
+	return map[string]function{"list": f.list, "read": f.read, "write": f.write, "watch": f.watch, catalog.Check: s.checkWith(files.probe)}
 }
 
 type storageArguments struct {
@@ -126,17 +128,9 @@ func (s storage) write(ctx context.Context, c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, isString := plainText(args.Content)
-	content := []byte(text)
-	switch {
-	case args.Format == "json":
-		content = args.Content
-	case !isString:
-		return nil, invalidf("the content must be a string for the format %s; use the format json for other values", args.Format)
-	case args.Format == "base64":
-		if content, err = base64.StdEncoding.DecodeString(text); err != nil {
-			return nil, invalidf("the content is not valid base64: %v", err)
-		}
+	content, err := contentOf(args.Content, args.Format)
+	if err != nil {
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
 	defer cancel()

@@ -27,6 +27,9 @@ const (
 	varRun   = "run"
 )
 
+// VarPage is the only variable of the expressions that paginate an HTTP request.
+const VarPage = "page"
+
 var variableNames = []string{tree.VarInput, tree.VarPrev, tree.VarItem, varSteps, varRun}
 
 // maxCached limits the compiled expressions that an Engine retains.
@@ -34,15 +37,32 @@ const maxCached = 1024
 
 // Engine compiles expressions, and caches them. It is safe for concurrent use.
 type Engine struct {
-	env func() (*cel.Env, error)
+	env     func() (*cel.Env, error)
+	unknown func(name string) string // explains a name that env does not declare
 
 	mu    sync.Mutex
 	cache map[string]*compiled
 }
 
-// New returns an Engine. It sets up CEL on first use.
+// New returns an Engine for the expressions of workflows. It sets up CEL on first use.
 func New() *Engine {
-	return &Engine{env: sync.OnceValues(newEnv), cache: map[string]*compiled{}}
+	return &Engine{env: sync.OnceValues(newWorkflowEnv), unknown: unknownInWorkflow, cache: map[string]*compiled{}}
+}
+
+// NewForPages returns an Engine for expressions that read VarPage.
+func NewForPages() *Engine {
+	return &Engine{env: sync.OnceValues(newPageEnv), unknown: unknownInPage, cache: map[string]*compiled{}}
+}
+
+func unknownInWorkflow(name string) string {
+	if other := nearest.Name(name, variableNames); other != "" {
+		return fmt.Sprintf("unknown name %q; did you mean %s?", name, other)
+	}
+	return fmt.Sprintf("unknown name %q; the variables are input, prev, item, run.id and steps.NAME, and text needs quotes", name)
+}
+
+func unknownInPage(name string) string {
+	return fmt.Sprintf("unknown name %q; the only variable is page, as in page.body.data", name)
 }
 
 // compiled is one valid expression.
@@ -87,6 +107,18 @@ func (e *Engine) Uses(key, text string) ([]tree.Use, error) {
 	return append(own, tree.Use{Name: tree.VarPrev}), nil
 }
 
+// Compile returns the first error in the text of a program's expressions, or nil. The program cannot
+// be a template.
+func (e *Engine) Compile(p *tree.Program) *tree.ExpressionError {
+	for _, x := range p.Expressions {
+		if _, invalid := e.compile(x.Text); invalid != nil {
+			invalid.Field = x.Field
+			return invalid
+		}
+	}
+	return nil
+}
+
 // checkType rejects an expression that can never have the type that its key needs.
 func (c *compiled) checkType(key string) *tree.ExpressionError {
 	switch t := c.ast.OutputType(); {
@@ -118,7 +150,7 @@ func (e *Engine) compile(text string) (*compiled, *tree.ExpressionError) {
 	if err != nil {
 		return nil, position{}.errorf("set up CEL: %v", err)
 	}
-	c, invalid := compileIn(env, text)
+	c, invalid := e.compileIn(env, text)
 	if invalid != nil {
 		return nil, invalid
 	}
@@ -131,7 +163,7 @@ func (e *Engine) compile(text string) (*compiled, *tree.ExpressionError) {
 	return c, nil
 }
 
-func compileIn(env *cel.Env, text string) (*compiled, *tree.ExpressionError) {
+func (e *Engine) compileIn(env *cel.Env, text string) (*compiled, *tree.ExpressionError) {
 	parsed, issues := env.Parse(text)
 	if issues.Err() != nil {
 		first := issues.Errors()[0]
@@ -145,7 +177,7 @@ func compileIn(env *cel.Env, text string) (*compiled, *tree.ExpressionError) {
 	checked, issues := env.Check(parsed)
 	if issues.Err() != nil {
 		first := issues.Errors()[0]
-		return nil, positionOf(first.Location).errorf("%s", typeReason(first.Message))
+		return nil, positionOf(first.Location).errorf("%s", e.typeReason(first.Message))
 	}
 	plan := func(checked *cel.Ast) (cel.Program, error) {
 		return env.Program(checked, cel.CostLimit(MaxCost), freeRounding(), cel.MemoryLimit(maxElements), memoryTracking(), cel.InterruptCheckFrequency(100))
@@ -186,13 +218,10 @@ func syntaxReason(text, message string) string {
 }
 
 // typeReason rewords a type checker's message.
-func typeReason(message string) string {
+func (e *Engine) typeReason(message string) string {
 	if rest, ok := strings.CutPrefix(message, "undeclared reference to '"); ok {
 		name, _, _ := strings.Cut(rest, "'")
-		if other := nearest.Name(name, variableNames); other != "" {
-			return fmt.Sprintf("unknown name %q; did you mean %s?", name, other)
-		}
-		return fmt.Sprintf("unknown name %q; the variables are input, prev, item, run.id and steps.NAME, and text needs quotes", name)
+		return e.unknown(name)
 	}
 	if strings.Contains(message, "(int, double)") || strings.Contains(message, "(double, int)") {
 		return message + "; " + convertHint

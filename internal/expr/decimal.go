@@ -132,7 +132,7 @@ func decodesJSON(checked *ast.AST) bool {
 func roundingFor(function string, operands []ast.Expr, i int) string {
 	switch function {
 	case operators.Conditional, operators.LogicalAnd, operators.LogicalOr, operators.NotStrictlyFalse, operators.Index, operators.OptIndex, operators.OptSelect,
-		overloads.Size, overloads.TypeConvertDyn, overloads.TypeConvertString, sortedFunction, "json.encode", "cel.@mapInsert",
+		overloads.Size, overloads.TypeConvertDyn, overloads.TypeConvertString, sortedFunction, "json.encode", "csv.encode", "cel.@mapInsert",
 		"optional.of", "optional.ofNonZeroValue", "or", "orValue", "value", "hasValue":
 		return ""
 	case "@sortByAssociatedKeys":

@@ -36,6 +36,7 @@ func TestResults(t *testing.T) {
 		{"value", "[prev.split(','), prev.lowerAscii(), '%.2f'.format([1.5]), cel.bind(n, size(prev), n * n)]", `"A,B"`, `[["A","B"],"a,b","1.50",9]`},
 		{"value", "[prev.sort(), [prev].flatten(), prev.distinct(), sets.contains(prev, [1]), math.greatest(prev), math.round(1.6)]", "[2,1,2]", "[[1,2,2],[2,1,2],[2,1],true,2,2.0]"},
 		{"value", "[url.encode(prev), [{'a': 1}].map(url, url.a)]", `"a/b?c&d#e f+%é~"`, `["a%2Fb%3Fc%26d%23e%20f%2B%25%C3%A9~",[1]]`},
+		{"value", "prev.map(id, url.encode(id))", "[-7,9223372036854775809]", `["-7","9223372036854775809"]`},
 		{"template", "", "0", `""`},
 		{"filter", "item.n >= size(prev)", `[{"n":1},{"n":2}]`, `[{"n":2}]`},
 		{"filter", "true", "[]", "[]"},

@@ -16,12 +16,19 @@ import (
 	"github.com/elasticcode/flow/messages/tree"
 )
 
-// newEnv declares the variables and functions of expressions.
-func newEnv() (*cel.Env, error) {
+// newWorkflowEnv declares the variables and functions of a workflow's expressions.
+func newWorkflowEnv() (*cel.Env, error) {
 	text := cel.StringType
-	return cel.NewEnv(
-		cel.Variable(tree.VarInput, cel.DynType), cel.Variable(tree.VarPrev, cel.DynType), cel.Variable(tree.VarItem, cel.DynType),
-		cel.Variable(varSteps, cel.MapType(text, cel.DynType)), cel.Variable(varRun, cel.MapType(text, text)),
+	return newEnv(cel.Variable(tree.VarInput, cel.DynType), cel.Variable(tree.VarPrev, cel.DynType), cel.Variable(tree.VarItem, cel.DynType),
+		cel.Variable(varSteps, cel.MapType(text, cel.DynType)), cel.Variable(varRun, cel.MapType(text, text)))
+}
+
+func newPageEnv() (*cel.Env, error) { return newEnv(cel.Variable(VarPage, cel.DynType)) }
+
+// newEnv declares some variables, and the functions of all expressions.
+func newEnv(variables ...cel.EnvOption) (*cel.Env, error) {
+	text, one, two := cel.StringType, []*cel.Type{cel.DynType}, []*cel.Type{cel.DynType, cel.DynType}
+	return cel.NewEnv(append(variables,
 		cel.CrossTypeNumericComparisons(true), cel.DefaultUTCTimeZone(true), cel.OptionalTypes(),
 		cel.Function(sortedFunction, cel.Overload("sorted_range", []*cel.Type{cel.DynType}, cel.DynType, cel.UnaryBinding(sorted))),
 		roundingFunction(roundFunction, round), roundingFunction(roundAllFunction, roundAll), roundingFunction(roundListFunction, roundList),
@@ -29,12 +36,18 @@ func newEnv() (*cel.Env, error) {
 		ext.Encoders(ext.EncodersVersion(0)), // only base64, because its JSON functions exceed any cost limit
 		cel.Function("json.encode", cel.Overload("encode_json", []*cel.Type{cel.DynType}, text, cel.UnaryBinding(encodeJSON))),
 		cel.Function("json.decode", cel.Overload("decode_json", []*cel.Type{text}, cel.DynType, cel.UnaryBinding(decodeJSON))),
-		cel.Function("url.encode", cel.Overload("encode_url", []*cel.Type{text}, text, cel.UnaryBinding(encodeURL))),
+		cel.Function("csv.encode", cel.Overload("encode_csv", one, text, cel.FunctionBinding(encodeCSV)),
+			cel.Overload("encode_csv_options", two, text, cel.FunctionBinding(encodeCSV))),
+		cel.Function("csv.decode", cel.Overload("decode_csv", one, cel.ListType(cel.DynType), cel.FunctionBinding(decodeCSV)),
+			cel.Overload("decode_csv_options", two, cel.ListType(cel.DynType), cel.FunctionBinding(decodeCSV))),
+		cel.Function("url.encode", cel.Overload("encode_url", []*cel.Type{text}, text, cel.UnaryBinding(encodeURL)),
+			cel.Overload("encode_url_int", []*cel.Type{cel.IntType}, text, cel.UnaryBinding(encodeURL)),
+			cel.Overload("encode_url_uint", []*cel.Type{cel.UintType}, text, cel.UnaryBinding(encodeURL))),
 		cel.Function("replace",
 			cel.MemberOverload("string_replace_string_string", []*cel.Type{text, text, text}, text, cel.FunctionBinding(replace)),
 			cel.MemberOverload("string_replace_string_string_int", []*cel.Type{text, text, text, cel.IntType}, text, cel.FunctionBinding(replace))),
 		cel.Function("join", cel.MemberOverload("list_join_string", []*cel.Type{cel.ListType(text), text}, text, cel.BinaryBinding(join))),
-	)
+	)...)
 }
 
 // memoryTracking configures how values are measured. By default, CEL treats any value with more than
@@ -77,8 +90,8 @@ func replace(args ...ref.Val) ref.Val {
 }
 
 // encodeURL implements url.encode. The result is valid both as a path segment and in a query.
-func encodeURL(text ref.Val) ref.Val {
-	encoded := strings.ReplaceAll(url.QueryEscape(string(text.(types.String))), "+", "%20")
+func encodeURL(value ref.Val) ref.Val {
+	encoded := strings.ReplaceAll(url.QueryEscape(string(value.ConvertToType(types.StringType).(types.String))), "+", "%20")
 	if len(encoded) > MaxResult {
 		return types.WrapErr(errTooLarge)
 	}

@@ -57,7 +57,12 @@ func (c *change) recordAccessChange(old, fresh *messages.Object) {
 			return
 		}
 	case messages.Kind_KIND_PROCESSOR:
-		if sameAccounts(old.GetProcessor(), fresh.GetProcessor()) || FeatureLevel(c) < messages.LevelAccounts {
+		moved := old != nil && fresh != nil && schedulerName(old) != schedulerName(fresh) && FeatureLevel(c) >= messages.LevelRestrictedPools
+		if sameAccounts(old.GetProcessor(), fresh.GetProcessor()) && !moved || FeatureLevel(c) < messages.LevelAccounts {
+			return
+		}
+	case messages.Kind_KIND_SCHEDULER:
+		if old.GetScheduler().GetRestricted() == fresh.GetScheduler().GetRestricted() || FeatureLevel(c) < messages.LevelRestrictedPools {
 			return
 		}
 	default:

@@ -123,7 +123,7 @@ func (c *change) reportedApp(o, processor *messages.Object, r *messages.Deployme
 	case applied:
 	case refusal != "" && (p.Proven || !pending):
 		rejectDeployment(o, p, refusal)
-	case pending && d.NextStatus == Ready && !awaitsReview(c, processor):
+	case pending && d.NextStatus == Ready && !awaitsReview(c, processor) && stagedManifest(c, processor).Held == nil:
 		d.NextStatus = Building
 	case pending:
 	case !p.Proven && o.Status == Running:
@@ -145,14 +145,19 @@ func rejectDeployment(o *messages.Object, p *messages.Processor, refusal string)
 type removal struct {
 	retired []string // functions that keep their sockets
 	force   bool     // the other sockets lose their plugs and pending calls
+	keep    bool     // all of them keep their sockets
 }
 
-// applyManifest makes an app's tasks and sockets match a manifest, or changes nothing.
+// applyManifest reconciles an app's tasks and sockets with a manifest, or changes nothing. While the
+// update is held, it only checks the manifest and stores it.
 func (c *change) applyManifest(processor *messages.Object, m *messages.Manifest, how removal) *messages.Error {
 	over := kv.NewOverlay(c.Tx)
 	all := &change{Tx: over, index: c.index, now: c.now, together: &together{}}
 	if refusal := all.followManifest(processor, m, how); refusal != nil {
 		return refusal
+	}
+	if isHeld(processor.GetProcessor()) {
+		return c.holdManifest(processor, m)
 	}
 	all.settleTogether()
 	c.commit(over)
@@ -167,11 +172,14 @@ func (c *change) applyManifest(processor *messages.Object, m *messages.Manifest,
 func (c *change) followManifest(processor *messages.Object, m *messages.Manifest, how removal) *messages.Error {
 	const op = "deploy app"
 	before, now := declaredSockets(c, processor.Id), withPrefix(processor, m.Sockets)
-	if refusal := c.pruneSockets(op, processor, m.Functions, before, socketsByName(now), how); refusal != nil {
-		return refusal
+	retire := retiredByRollback
+	if !how.keep {
+		if refusal := c.pruneSockets(op, processor, m.Functions, before, socketsByName(now), how); refusal != nil {
+			return refusal
+		}
+		retire = RetiredFunctions // a socket that is being deleted keeps its task until its partition has removed it
 	}
-	// A socket that is being deleted keeps its task until its partition has removed it.
-	functions := slices.Concat(m.Functions, RetiredFunctions(c, processor.Id, m.Functions))
+	functions := slices.Concat(m.Functions, retire(c, processor.Id, m.Functions))
 	if refusal := c.checkFunctions(op, processor, functions); refusal != nil {
 		return refusal
 	}
@@ -247,8 +255,13 @@ func (c *change) declareSocket(op string, processor *messages.Object, declared *
 		return messages.Errorf(messages.Conflict, op, processor.Name, "socket %s already exists and calls the function %s, but the app needs it to call %s", there.Name, there.GetSocket().Function, spec.Function).
 			WithHint("delete the socket first")
 	}
+	return c.followDeclaration(there, before, spec)
+}
+
+// followDeclaration updates the settings of a socket that still have their previously declared values.
+func (c *change) followDeclaration(there *messages.Object, before, spec *messages.Socket) *messages.Error {
 	var fields []string
-	for _, field := range settable(object.Kind) {
+	for _, field := range settable(there.Kind) {
 		if field != "socket.queue" && sameSetting(field, there.GetSocket(), before) && !sameSetting(field, before, spec) {
 			fields = append(fields, field)
 		}
@@ -256,7 +269,7 @@ func (c *change) declareSocket(op string, processor *messages.Object, declared *
 	if len(fields) == 0 {
 		return nil
 	}
-	return c.update(&messages.Update{Kind: there.Kind, Name: there.Id, Object: object, Fields: fields})
+	return c.update(&messages.Update{Kind: there.Kind, Name: there.Id, Object: &messages.Object{Spec: &messages.Object_Socket{Socket: spec}}, Fields: fields})
 }
 
 func sameSetting(field string, a, b *messages.Socket) bool {

@@ -1,6 +1,8 @@
 package model
 
 import (
+	"cmp"
+
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -39,7 +41,7 @@ func (c *change) applyTogether(m *messages.ApplyChanges) *messages.Error {
 	over := kv.NewOverlay(c.Tx)
 	all := &change{Tx: over, index: c.index, now: c.now, together: &together{by: m.By}}
 	for _, one := range m.Changes {
-		if refusal := all.checkVersions(op, one); refusal != nil {
+		if refusal := cmp.Or(all.checkVersions(op, one), all.checkLock(one.GetCreate()), all.checkLock(one.GetUpdate()), all.checkLock(one.GetDelete())); refusal != nil {
 			return refusal
 		}
 	}

@@ -74,14 +74,20 @@ func RetiredFunctions(view kv.View, processor string, functions []*messages.Func
 			!refers(view, reference{o.Kind, o.Id}, messages.Kind_KIND_SOCKET) {
 			continue
 		}
-		f := &messages.Function{Name: task.Function, Source: task.Source, Doc: task.Doc, Kind: task.Kind, Settings: task.Settings, InputSchema: task.InputSchema, Edition: task.Edition, Retired: true}
-		for _, argument := range TaskArguments(view, o.Id) {
-			a := argument.GetArgument()
-			f.Parameters = append(f.Parameters, &messages.Parameter{Name: argument.Name, Kind: a.Kind, HasDefault: a.HasDefault, DefaultText: a.DefaultText, Type: a.Type})
-		}
-		retired = append(retired, f)
+		retired = append(retired, retiredFunction(view, o))
 	}
 	return retired
+}
+
+// retiredFunction returns the function that keeps a task as a retired one.
+func retiredFunction(view kv.View, o *messages.Object) *messages.Function {
+	task := o.GetTask()
+	f := &messages.Function{Name: task.Function, Source: task.Source, Doc: task.Doc, Kind: task.Kind, Settings: task.Settings, InputSchema: task.InputSchema, Edition: task.Edition, Retired: true}
+	for _, argument := range TaskArguments(view, o.Id) {
+		a := argument.GetArgument()
+		f.Parameters = append(f.Parameters, &messages.Parameter{Name: argument.Name, Kind: a.Kind, HasDefault: a.HasDefault, DefaultText: a.DefaultText, Type: a.Type})
+	}
+	return f
 }
 
 // removeClasses deletes the state of the actor classes that new code lacks.

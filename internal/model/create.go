@@ -98,6 +98,12 @@ func (c *change) checker(op string, o *messages.Object) (check func(o *messages.
 	case messages.Kind_KIND_SINK:
 		fits = o.GetSink() != nil
 		check = func(o *messages.Object) *messages.Error { return c.checkSink(op, o) }
+	case messages.Kind_KIND_SOURCE:
+		if refusal := KnowsSources(c, op, o.Name); refusal != nil {
+			return nil, refusal
+		}
+		fits = o.GetSource() != nil
+		check = func(o *messages.Object) *messages.Error { return c.checkNewSource(op, o) }
 	case messages.Kind_KIND_JOIN_TOKEN:
 		if refusal := KnowsRoles(c, op, o.Name); refusal != nil {
 			return nil, refusal

@@ -62,6 +62,8 @@ func (c *change) delete(m *messages.Delete) *messages.Error {
 		c.quotasChanged()
 	case messages.Kind_KIND_SINK:
 		c.deleteSink(o)
+	case messages.Kind_KIND_SOURCE:
+		c.deleteSource(o)
 	case messages.Kind_KIND_USER:
 		if refusal := c.deleteUser(op, o, m); refusal != nil {
 			return refusal
@@ -107,7 +109,8 @@ func (c *change) deleteProcessor(o *messages.Object) {
 	}
 	o.Status, o.RequestedStatus, o.Message = Deleting, Stopped, ""
 	o.GetProcessor().Shortfall, o.GetProcessor().Serving = 0, nil
-	c.Delete(stagedKey(o.Id))
+	c.dropUpdate(o)
+	c.dropRecord(path(previousCodes, o.Id))
 	if o.GetProcessor().HasManifest() {
 		c.Delete(declaredKey(o.Id))
 		c.dropReview(o.Id)

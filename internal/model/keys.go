@@ -29,6 +29,9 @@ import (
 //	m/p/ id                        the index(8) of the entry that gave a processor its path over HTTP
 //	m/t/ id                        the sockets that an app's serving manifest declares
 //	m/review/ id                   a manifest that waits for its review, or the review's refusal
+//	m/previous/ id                 the code that a processor served before
+//	m/canary/ id                   the route of the latest canary of a pending update
+//	m/settings/ id                 socket settings that wait for a pending update
 //	m/y                            the index(8) of the entry before which the log may have credentials in clear
 //	m/ix/d/ id / state(3) name     the id of a deployment of a processor
 //	m/ix/p/ id                     how many slots of a processor are placed: a number(8)
@@ -38,6 +41,7 @@ import (
 //	m/standby/ id                  the ids of a processor's standby nodes, if not all nodes stand by
 //	m/view                         the index(8) of the last entry that changed the views of all nodes
 //	m/view/ id                     the index(8) of the last entry that changed only this node's view
+//	m/backup                       the status of the continuous backup, if there is one
 //	m/s/ name                      a stored repository
 //	m/u/ name / hash               a commit of a stored repository
 const (
@@ -78,6 +82,13 @@ const (
 	standbyNodes       = "m/standby/"
 	allViews           = "m/view"
 	nodeViews          = "m/view/"
+)
+
+// These keys exist from LevelRollouts on.
+const (
+	previousCodes  = "m/previous/"
+	canaryRoutes   = "m/canary/"
+	stagedSettings = "m/settings/"
 )
 
 // kindOf is the kind that a word stands for.

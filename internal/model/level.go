@@ -86,7 +86,8 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 		c.configureWorkflows()
 	}
 	for _, socket := range all(c, messages.Kind_KIND_SOCKET) {
-		if UsesDurable(socket.GetSocket()) && m.Level >= messages.LevelDurable || keepBytes(c, socket.GetSocket()) != 0 { // stored and ignored until now
+		if UsesDurable(socket.GetSocket()) && m.Level >= messages.LevelDurable || keepBytes(c, socket.GetSocket()) != 0 || // stored and ignored until now
+			m.Level >= messages.LevelRollouts && load(c, messages.Kind_KIND_TASK, socket.GetSocket().Task).GetTask().GetRetired() {
 			c.configureSocket(socket)
 		}
 	}

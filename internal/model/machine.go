@@ -94,6 +94,9 @@ func (c *change) apply(m proto.Message) (refusal *messages.Error, known bool) {
 	if refusal := c.stillAllowed(m); refusal != nil {
 		return refusal, true
 	}
+	if refusal := c.checkLock(m); refusal != nil {
+		return refusal, true
+	}
 	return handle(), true
 }
 
@@ -124,12 +127,18 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { return c.setTargets(m) }, true
 	case *messages.ReviewManifest:
 		return func() *messages.Error { return c.reviewManifest(m) }, true
+	case *messages.Rollback:
+		return func() *messages.Error { return c.rollback(m) }, true
+	case *messages.DecideCanary:
+		return func() *messages.Error { return c.decideCanary(m) }, true
 	case *messages.StoreCommit:
 		return func() *messages.Error { return c.storeCommit(m) }, true
 	case *messages.DropRepository:
 		return func() *messages.Error { return c.dropRepository(m) }, true
 	case *messages.RecordLogin:
 		return func() *messages.Error { return c.recordLogin(m) }, true
+	case *messages.RecordBackup:
+		return func() *messages.Error { return c.recordBackup(m) }, true
 	case *messages.Report:
 		return func() *messages.Error { return c.report(m) }, true
 	case *messages.PlaceGroup:

@@ -16,15 +16,46 @@ import (
 
 // offerManifest applies or stages a reported manifest. It returns why the manifest is rejected, or "".
 func (c *change) offerManifest(processor *messages.Object, m *messages.Manifest) string {
+	if IsRestricted(c, schedulerName(processor)) {
+		var refusal *messages.Error
+		if m, refusal = c.restrictManifest(processor, m); refusal != nil {
+			return reasonOf(refusal)
+		}
+	}
 	staged := stagedManifest(c, processor)
-	switch {
+	switch p := processor.GetProcessor(); {
+	case staged.Held != nil && isHeld(p):
+	case retiresAll(c, processor, m):
+		return reasonOf(c.applyManifest(processor, m, removal{keep: true}))
 	case FeatureLevel(c) < messages.LevelManifests || !c.removesFunctions(processor, m):
 		return reasonOf(c.applyManifest(processor, m, removal{force: staged.Force}))
 	case staged.Manifest == nil && staged.Refusal == "":
-		staged.Manifest = m
+		staged.Manifest, staged.Held = m, nil
 		c.Set(reviewKey(processor.Id), encode(staged))
 	}
 	return staged.Refusal
+}
+
+// holdManifest stores a valid manifest until a canary has passed or a lock is cleared.
+func (c *change) holdManifest(processor *messages.Object, m *messages.Manifest) *messages.Error {
+	if processor.GetProcessor().CanaryRun != nil {
+		if refusal := c.checkCanary(updating, processor, m.Functions); refusal != nil {
+			return refusal
+		}
+	}
+	staged := stagedManifest(c, processor)
+	staged.Held = m
+	c.Set(reviewKey(processor.Id), encode(staged))
+	return nil
+}
+
+// releaseManifest offers a held manifest again. What it removes gets a new review.
+func (c *change) releaseManifest(processor *messages.Object) {
+	if held := stagedManifest(c, processor).Held; held != nil {
+		if refusal := c.offerManifest(processor, held); refusal != "" {
+			c.failUpdate(processor, refusal)
+		}
+	}
 }
 
 // removesFunctions reports whether a manifest lacks an actor class, or a function that has a socket.
@@ -58,14 +89,11 @@ func (c *change) reviewManifest(m *messages.ReviewManifest) *messages.Error {
 		staged.Refusal = reasonOf(c.applyManifest(processor, manifest, removal{retired: m.Retired, force: staged.Force}))
 	}
 	if p.ManifestRevision != m.Revision {
-		staged.Manifest = nil
+		staged.Manifest, staged.Held = nil, stagedManifest(c, processor).Held
 		c.Set(reviewKey(processor.Id), encode(staged))
 	}
 	if staged.Refusal != "" {
-		for _, o := range deployments {
-			rejectDeployment(o, p, staged.Refusal)
-			c.save(o)
-		}
+		c.failUpdate(processor, staged.Refusal)
 	}
 	c.settle(processor)
 	return nil

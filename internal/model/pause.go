@@ -30,6 +30,9 @@ func (c *change) checkNetwork(op string, o *messages.Object, m *messages.Update)
 			return refusal
 		}
 	}
+	if refusal := c.checkBackupUpdate(op, o, m.Fields); refusal != nil {
+		return refusal
+	}
 	later := slices.Contains(m.Fields, "network.paused") || slices.Contains(m.Fields, "network.backup_at")
 	if level := FeatureLevel(c); later && level < messages.LevelPause {
 		return messages.Errorf(LowLevelKind(level), op, o.Name, "upgrade required: the network is at feature level %d, but this operation needs level %d", level, messages.LevelPause).

@@ -53,6 +53,9 @@ func (c *change) checkNewProcessor(op string, o *messages.Object) *messages.Erro
 	if refusal := c.checkApp(op, o); refusal != nil {
 		return refusal
 	}
+	if refusal := c.checkNewRollouts(op, o); refusal != nil {
+		return refusal
+	}
 	if hasSchedulers(c) {
 		if refusal := c.checkPlacing(op, o, placingFields); refusal != nil {
 			return refusal
@@ -173,7 +176,7 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 	configuration := &messages.ConfigureProcessor{
 		Processor: o.Id, Name: o.Name, Commit: p.ResolvedCommit, Status: o.RequestedStatus, Message: o.Message,
 		Retries: p.Retries, Retrydelay: p.Retrydelay, Timelimit: p.Timelimit, Ratelimit: p.Ratelimit,
-		BuiltinEcho: p.BuiltinEcho, Module: p.Module, NoRetry: p.NoRetry,
+		BuiltinEcho: p.BuiltinEcho, Module: p.Module, NoRetry: p.NoRetry, Canary: routeOf(c, o),
 	}
 	if Lends(c) {
 		configuration.Concurrency = p.Concurrency

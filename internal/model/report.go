@@ -76,6 +76,9 @@ func (c *change) reported(o, processor *messages.Object, r *messages.DeploymentR
 	if p.Serving != nil && r.NextCommit == p.ResolvedCommit && r.Epoch >= p.Restarted {
 		d.NextStatus, d.NextMessage = r.NextStatus, lastOf(withoutSecret(r.NextMessage, p))
 	}
+	if run := p.CanaryRun; run.GetState() == messages.CanaryRejected {
+		d.NextStatus, d.NextMessage = Failed, run.Reason
+	}
 	c.reportedApp(o, processor, r)
 	p.Proven = p.Proven || o.Status == Running
 	c.save(o)

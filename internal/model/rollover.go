@@ -67,6 +67,9 @@ func Serving(o *messages.Object) (serving *messages.Object, pending bool) {
 func UpdateFailed(view kv.View, o *messages.Object) bool {
 	deployments := sampleDeployments(view, o)
 	tried := func(d *messages.Object) bool { return d.GetDeployment().NextStatus == Failed }
+	if o.GetProcessor().GetCanaryRun().GetState() == messages.CanaryRejected {
+		return true
+	}
 	return o.GetProcessor().GetServing() != nil && len(deployments) > 0 && !slices.ContainsFunc(deployments, func(d *messages.Object) bool { return !tried(d) })
 }
 
@@ -99,20 +102,27 @@ func (c *change) rollOver(o *messages.Object) {
 	if p.Serving == nil || !slices.ContainsFunc(sampleDeployments(c, o), ready) {
 		return
 	}
-	if p.HasManifest() && p.ManifestRevision != p.AppRevision() {
+	if isHeld(p) {
+		c.startCanary(o)
+		return
+	}
+	if c.releaseManifest(o); p.HasManifest() && p.ManifestRevision != p.AppRevision() {
 		return // reportedApp applies the manifest first
 	}
 	functions := staged(c, o.Id)
 	if len(functions) > 0 && c.checkFunctions(updating, o, functions) != nil {
 		return // processorStatus says so
 	}
+	settings := readRecord(c, path(stagedSettings, o.Id), new(messages.StagedSettings))
+	c.recordPrevious(o, p.Serving)
 	p.Serving = nil
-	c.Delete(stagedKey(o.Id))
+	c.dropUpdate(o)
 	for _, d := range referring(c, reference{o.Kind, o.Id}, messages.Kind_KIND_DEPLOYMENT) {
 		c.restartDeployment(d)
 	}
 	c.save(o)
 	c.replaceFunctions(o, functions)
+	c.followSettings(o, settings)
 }
 
 // replaceFunctions makes the tasks of a processor be the functions, if any are
@@ -123,6 +133,11 @@ func (c *change) replaceFunctions(o *messages.Object, functions []*messages.Func
 	}
 	c.removeClasses(o, functions)
 	c.setFunctions(o, functions)
+	c.followFunctions(o, functions)
+}
+
+// followFunctions reconfigures a processor's sockets after their tasks have changed.
+func (c *change) followFunctions(o *messages.Object, functions []*messages.Function) {
 	sockets := referring(c, reference{o.Kind, o.Id}, messages.Kind_KIND_SOCKET)
 	for _, socket := range sockets {
 		c.followKind(socket, functions)
@@ -145,12 +160,18 @@ func (c *change) whyNotYet(o *messages.Object, deployments []*messages.Object) s
 		return deployments[i].GetDeployment()
 	}
 	update, goesOn := "update to commit "+shortCommit(p.ResolvedCommit), storedtext.StillServing.At(FeatureLevel(c), shortCommit(p.Serving.Commit))
+	if progress := canaryProgress(p); progress != "" {
+		return progress
+	}
 	if awaitsReview(c, o) {
 		return update + " is being checked" + goesOn
 	}
 	if in(Ready) != nil {
 		if refusal := c.checkFunctions(updating, o, staged(c, o.Id)); refusal != nil {
 			return update + " waits" + goesOn + ": " + refusal.Error()
+		}
+		if p.Lock != "" {
+			return update + " waits until the processor is unlocked" + goesOn
 		}
 	}
 	if d := in(Building); d != nil {

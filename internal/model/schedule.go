@@ -95,6 +95,9 @@ func scheduleOf(view kv.View, o *messages.Object) *messages.Schedule {
 		Timezone: s.Timezone, Missed: s.Missed, Overlap: s.Overlap, Data: []byte(s.ScheduleData), TellsTime: TakesPositional(fillable(view, s.Task)),
 		On: SwitchedOn(s, p) && !s.SchedulePaused, Owner: o.Owner,
 	}
+	if m.On && FeatureLevel(view) >= messages.LevelRollouts && load(view, messages.Kind_KIND_TASK, s.Task).GetTask().GetRetired() {
+		m.On = false // the serving code lacks the function
+	}
 	switch kind := scheduleType(s); {
 	case kind == byCron:
 		m.Cron = s.Cron

@@ -182,6 +182,10 @@ func (c *change) deleteSecret(op string, o *messages.Object, force bool) *messag
 		return messages.Errorf(messages.Conflict, op, o.Name, "the secret is still used by the blob store").
 			WithHint("choose another store or secret with flowcli network blobs")
 	}
+	if network(c).GetNetwork().GetBackupSecret() == o.Name {
+		return messages.Errorf(messages.Conflict, op, o.Name, "the secret is still used by the continuous backup").
+			WithHint("choose another secret with flowcli update network --backup-secret")
+	}
 	if patterns := repositoriesWith(c, o.Name); len(patterns) > 0 {
 		return messages.Errorf(messages.Conflict, op, o.Name, "the secret is still used to access repositories: %s", listed(patterns)).
 			WithHint("add those repositories again without the secret, or remove them: flowcli delete repository '%s'", patterns[0])

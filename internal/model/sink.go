@@ -24,6 +24,11 @@ func (c *change) checkSink(op string, o *messages.Object) *messages.Error {
 	if _, credentials := withoutCredentials(s.To); strings.Contains(credentials, ":") {
 		return messages.Errorf(messages.Invalid, op, o.Name, "the address must not contain a password, because addresses are visible to other users").WithHint("store the password as a secret and pass its name to --secret")
 	}
+	if name, _ := sinkurl.ConnectionOf(s.To); name != "" && FeatureLevel(c) >= messages.LevelSources {
+		if _, refusal := c.connection(op, o.Name, name, BrokerTypes()); refusal != nil {
+			return refusal
+		}
+	}
 	if s.Secret != "" && named(c, messages.Kind_KIND_SECRET, s.Secret) == nil {
 		return missing(c, op, o.Name, messages.Kind_KIND_SECRET, s.Secret)
 	}

@@ -128,6 +128,7 @@ func (c *change) settle(o *messages.Object) {
 		return
 	}
 	c.rollOver(o)
+	c.rejectFailedCanary(o)
 	o.GetProcessor().Shortfall = int32(wantedSlots(o) - slotsPlaced(c, o))
 	o.Status, o.Message = c.processorStatus(o, sampleDeployments(c, o))
 	c.save(o)

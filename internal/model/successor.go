@@ -47,10 +47,14 @@ func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
 		c.acknowledged(&messages.Delivered{To: uint32(p), Seq: outbox.Last(c, p)})
 		c.initPartition(p)
 	}
-	// Nodes of an earlier level cannot read the new network's state.
-	if refusal := c.raiseLevel(&messages.RaiseFeatureLevel{Level: s.Founder.FeatureLevel}); refusal != nil {
+	level := s.Founder.FeatureLevel // nodes of an earlier level cannot read what a recovery writes
+	if s.BackupAt > 0 {
+		level = min(level, messages.LevelPause) // a backup keeps its level, so that an upgrade can be undone
+	}
+	if refusal := c.raiseLevel(&messages.RaiseFeatureLevel{Level: level}); refusal != nil {
 		return refusal
 	}
+	c.resetBackup(n)
 	c.place()
 	if s.Again || len(s.Emptied) > 0 {
 		c.resendConfiguration()

@@ -70,30 +70,35 @@ func (c *change) setFunctions(processor *messages.Object, functions []*messages.
 		c.removeTask(task)
 	}
 	for _, f := range functions {
-		id := taskID(processor.Id, f.Name)
-		task := &messages.Task{Processor: processor.Id, Module: processor.GetProcessor().Module, Function: f.Name, Source: f.Source, Doc: f.Doc, Code: f.Code, Mixin: f.Mixin}
-		if FeatureLevel(c) >= messages.LevelDurable {
-			task.Kind, task.Settings, task.Retired = f.Kind, f.Settings, f.Retired
-		}
-		if FeatureLevel(c) >= messages.LevelWebhooks {
-			task.Webhook = f.Webhook
-		}
-		if FeatureLevel(c) >= messages.LevelInputSchemas {
-			task.InputSchema = f.InputSchema
-		}
-		if FeatureLevel(c) >= messages.LevelProjects {
-			task.Edition = f.Edition
-			if processor.GetProcessor().App != "" && !f.Retired { // a manifest has no source code
-				task.Code = TextInPlace(processor, f.Name)
-			}
-		}
-		task.Gitrepo, _ = withoutCredentials(processor.GetProcessor().Gitrepo)
-		o := c.made(processor, messages.Kind_KIND_TASK, id, processor.Name+"."+f.Name)
-		o.Spec = &messages.Object_Task{Task: task}
-		c.save(o)
-		c.reply.Objects = append(c.reply.Objects, o)
-		c.setParameters(o, f.Parameters)
+		c.setFunction(processor, f)
 	}
+}
+
+// setFunction creates or updates the task of a function.
+func (c *change) setFunction(processor *messages.Object, f *messages.Function) {
+	id := taskID(processor.Id, f.Name)
+	task := &messages.Task{Processor: processor.Id, Module: processor.GetProcessor().Module, Function: f.Name, Source: f.Source, Doc: f.Doc, Code: f.Code, Mixin: f.Mixin}
+	if FeatureLevel(c) >= messages.LevelDurable {
+		task.Kind, task.Settings, task.Retired = f.Kind, f.Settings, f.Retired
+	}
+	if FeatureLevel(c) >= messages.LevelWebhooks {
+		task.Webhook = f.Webhook
+	}
+	if FeatureLevel(c) >= messages.LevelInputSchemas {
+		task.InputSchema = f.InputSchema
+	}
+	if FeatureLevel(c) >= messages.LevelProjects {
+		task.Edition = f.Edition
+		if processor.GetProcessor().App != "" && !f.Retired { // a manifest has no source code
+			task.Code = TextInPlace(processor, f.Name)
+		}
+	}
+	task.Gitrepo, _ = withoutCredentials(processor.GetProcessor().Gitrepo)
+	o := c.made(processor, messages.Kind_KIND_TASK, id, processor.Name+"."+f.Name)
+	o.Spec = &messages.Object_Task{Task: task}
+	c.save(o)
+	c.reply.Objects = append(c.reply.Objects, o)
+	c.setParameters(o, f.Parameters)
 }
 
 // made is an object that the model makes because of another one.

@@ -61,6 +61,9 @@ func (c *change) updateObject(op string, o *messages.Object, m *messages.Update)
 		if refusal := c.checkQuotas(op, o, fresh); refusal != nil {
 			return refusal
 		}
+		if refusal := cmp.Or(c.setLock(op, fresh, m), c.planCanary(op, o, fresh, m)); refusal != nil {
+			return refusal
+		}
 		c.setApart(o, fresh, m.By)
 		c.recordOverrides(o, fresh, m.By)
 		c.updateProcessor(o, fresh, m)
@@ -84,6 +87,9 @@ func (c *change) updateObject(op string, o *messages.Object, m *messages.Update)
 		c.changeQueue(o.GetSocket().GetQueue(), fresh.GetSocket().GetQueue())
 		if o.GetNetwork().GetRequestedPartitions() != fresh.GetNetwork().GetRequestedPartitions() {
 			c.addPartitions()
+		}
+		if movesBackup(o.GetNetwork(), fresh.GetNetwork()) {
+			c.resetBackup(fresh.GetNetwork())
 		}
 		if o.GetNetwork().GetPaused() != fresh.GetNetwork().GetPaused() {
 			c.place()
@@ -173,6 +179,8 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 		return c.checkQuota(op, o)
 	case messages.Kind_KIND_SINK:
 		return c.checkSink(op, o)
+	case messages.Kind_KIND_SOURCE:
+		return c.checkSourceUpdate(op, o, m.Fields)
 	case messages.Kind_KIND_NETWORK:
 		return c.checkNetwork(op, o, m)
 	case messages.Kind_KIND_PLUG:
@@ -183,6 +191,11 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 		}
 		return c.checkLeaving(op, o, m.Fields)
 	case messages.Kind_KIND_SCHEDULER:
+		if slices.Contains(m.Fields, restrictedField) {
+			if refusal := KnowsPoolLimits(c, op, o.Name); refusal != nil {
+				return refusal
+			}
+		}
 		return checkStrategy(op, o.Name, o.GetScheduler().Strategy)
 	case messages.Kind_KIND_PROCESSOR:
 		if refusal := checkProcessor(op, o); refusal != nil {
@@ -273,6 +286,8 @@ func (c *change) updateProcessor(old, fresh *messages.Object, m *messages.Update
 	deployments := referring(c, reference{fresh.Kind, fresh.Id}, messages.Kind_KIND_DEPLOYMENT)
 	// What waits at a paused processor is not to run on code that was replaced meanwhile.
 	serves := old.RequestedStatus != Paused && (wantedSlots(old) > 0 || before.Serving != nil)
+	// But a pause must not promote code that a canary or a lock holds.
+	serves = serves || after.CanaryRun != nil || after.Lock != "" && before.Serving != nil
 	tried := !after.BuiltinEcho || FeatureLevel(c) < messages.LevelWorkflows // what has no code needs no worker that starts with it
 	if before.Proven && serves && tried && !sameCode(serving, wanted) {
 		after.Serving = serving
@@ -281,15 +296,23 @@ func (c *change) updateProcessor(old, fresh *messages.Object, m *messages.Update
 		}
 		c.save(fresh)
 		c.stage(fresh, m.Functions)
+		c.stageSettings(old, fresh, m.Settings)
 		if restarts {
 			c.begin(deployments, false)
 		}
 	} else {
 		after.Serving = nil
 		after.Proven = before.Proven && sameCode(serving, wanted)
+		if before.Proven {
+			c.recordPrevious(fresh, serving)
+		}
+		c.retireAdded(fresh, nil)
+		c.dropUpdate(fresh)
 		c.save(fresh)
-		c.Delete(stagedKey(fresh.Id))
 		c.replaceFunctions(fresh, m.Functions)
+		if after.RolledBack {
+			c.followSettings(fresh, m.Settings)
+		}
 		if restarts {
 			c.begin(deployments, serving.Commit != wanted.Commit)
 		}

@@ -13,7 +13,7 @@ var transferable = []messages.Kind{
 	messages.Kind_KIND_QUEUE, messages.Kind_KIND_PROCESSOR, messages.Kind_KIND_SOCKET, messages.Kind_KIND_PLUG,
 	messages.Kind_KIND_TASK, messages.Kind_KIND_ARGUMENT, messages.Kind_KIND_DEPLOYMENT, messages.Kind_KIND_WORKER,
 	messages.Kind_KIND_SECRET, messages.Kind_KIND_SINK, messages.Kind_KIND_SCHEDULER, messages.Kind_KIND_JOIN_TOKEN,
-	messages.Kind_KIND_QUOTA,
+	messages.Kind_KIND_QUOTA, messages.Kind_KIND_SOURCE,
 }
 
 // OwnerSince returns the time from which objects and calls under a user's name belong to that user.
@@ -69,12 +69,12 @@ func ownedBy(view kv.View, user *messages.Object, kinds ...messages.Kind) (owned
 	return owned
 }
 
-// ActiveObjects returns the plugs, sinks and scheduled sockets that must not outlive a user.
+// ActiveObjects returns the plugs, sources, sinks and scheduled sockets that must not outlive a user.
 func ActiveObjects(view kv.View, user *messages.Object) []*messages.Object {
 	if !LosesAccess(view, user) {
 		return nil
 	}
-	owned := ownedBy(view, user, messages.Kind_KIND_PLUG, messages.Kind_KIND_SOCKET, messages.Kind_KIND_SINK)
+	owned := ownedBy(view, user, messages.Kind_KIND_PLUG, messages.Kind_KIND_SOCKET, messages.Kind_KIND_SINK, messages.Kind_KIND_SOURCE)
 	return slices.DeleteFunc(owned, func(o *messages.Object) bool {
 		return o.Kind == messages.Kind_KIND_SOCKET && !scheduleOf(view, o).GetOn()
 	})
@@ -95,13 +95,14 @@ func StillActive(op string, user *messages.Object, active []*messages.Object, wo
 	add("plugs", byKind[messages.Kind_KIND_PLUG])
 	add("schedules", byKind[messages.Kind_KIND_SOCKET])
 	add("sinks", byKind[messages.Kind_KIND_SINK])
+	add("sources", byKind[messages.Kind_KIND_SOURCE])
 	add("workflows", workflows)
 	return messages.Errorf(messages.Conflict, op, user.Name, "the user still has %s", strings.Join(parts, "; ")).
 		WithHint("--new-owner NAME transfers the user's objects. --force cancels the workflows. Without --new-owner, --force also "+
-			"deletes the plugs and sinks and pauses the schedules. To block logins now: flowcli update user %s --enabled false", user.Name)
+			"deletes the plugs, sources and sinks and pauses the schedules. To block logins now: flowcli update user %s --enabled false", user.Name)
 }
 
-// stopObjects deletes plugs and sinks, and pauses the schedules of sockets.
+// stopObjects deletes plugs, sources and sinks, and pauses the schedules of sockets.
 func (c *change) stopObjects(active []*messages.Object) {
 	c.deletePlugs(slices.DeleteFunc(slices.Clone(active), func(o *messages.Object) bool { return o.Kind != messages.Kind_KIND_PLUG }))
 	for _, o := range active {
@@ -112,6 +113,8 @@ func (c *change) stopObjects(active []*messages.Object) {
 			c.configureSocket(o)
 		case messages.Kind_KIND_SINK:
 			c.deleteSink(o)
+		case messages.Kind_KIND_SOURCE:
+			c.deleteSource(o)
 		}
 	}
 	c.reply.Objects = active

@@ -1,12 +1,17 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
 )
+
+// ReasonLeaving is the message of a worker node that is shutting down gracefully.
+const ReasonLeaving = "the node is stopping"
 
 // Servers returns the nodes that may hold replicas, by name. These are all but the worker nodes.
 func Servers(view kv.View) []*messages.Object {
@@ -42,6 +47,9 @@ func (c *change) admitWorker(op string, info *messages.NodeInfo, known *messages
 	if known != nil {
 		return nil
 	}
+	if refusal := c.admitToToken(op, info); refusal != nil {
+		return refusal
+	}
 	if counted(c, kindCount(messages.Kind_KIND_NODE))-len(Servers(c)) < messages.MaxWorkerNodes {
 		return nil
 	}
@@ -50,6 +58,27 @@ func (c *change) admitWorker(op string, info *messages.NodeInfo, known *messages
 		return messages.Errorf(messages.Exhausted, op, info.Name, "the network has too many worker nodes (limit %d)", messages.MaxWorkerNodes)
 	}
 	c.forget(down[0]) // it has been down the longest
+	return nil
+}
+
+// admitToToken fits a new node within the limit of its join token. The node replaces the one
+// that has been down the longest, but not one that is still completing its calls.
+func (c *change) admitToToken(op string, info *messages.NodeInfo) *messages.Error {
+	token := load(c, messages.Kind_KIND_JOIN_TOKEN, info.JoinToken)
+	limit := int(token.GetJoinToken().GetMaxNodes())
+	if limit == 0 || FeatureLevel(c) < messages.LevelRestrictedPools {
+		return nil
+	}
+	nodes := slices.DeleteFunc(all(c, messages.Kind_KIND_NODE), func(o *messages.Object) bool { return o.GetNode().JoinToken != token.Id })
+	if len(nodes) < limit {
+		return nil
+	}
+	down := slices.DeleteFunc(nodes, func(o *messages.Object) bool { return o.Status == Up || o.Message == ReasonLeaving })
+	if len(down) == 0 {
+		return messages.Errorf(messages.Exhausted, op, info.Name, "too many nodes use the join token %s (limit %d)", token.Name, limit).
+			WithHint("stop one of them, or use a token with a higher --max-nodes")
+	}
+	c.forget(slices.MinFunc(down, func(a, b *messages.Object) int { return cmp.Compare(a.GetNode().DownSince, b.GetNode().DownSince) }))
 	return nil
 }
 

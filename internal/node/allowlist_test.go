@@ -30,21 +30,24 @@ var (
 		cluster.KindView, cluster.KindAnnounce, cluster.KindLeave, cluster.KindRepository, cluster.KindCredential, cluster.KindAllowBlobs}
 	// 4 to 11 are the router's: call, await, servers, placements, hosted, await some, digest and poll.
 	// The last two belong to the rollback guard.
-	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, kindHoldBlobs, kindKeys, kindConfirm, kindClosing, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}
+	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, kindHoldBlobs, kindBackupStatus, kindKeys, kindConfirm, kindClosing, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}
 
 	allowedCommands = strings.Fields("Grant Revoke Complete CompleteBatch AppendItems Report")
 	deniedCommands  = strings.Fields(`
-		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs
+		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
+		AnswerSocket Ask Undelivered
+		Backfill ChangeSchedule FireSchedules
 		Answer ApplyChanges Arrive BeginStep Bind Cancel ConfigureKey ConfigureProcessor ConfigureQueue
 		ConfigureSocket Create Delete Deliver Delivered DropDead EditDead EndSession EndedStep Enqueue EnqueueBatch
-		BlockParent ClockGap EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode
+		BlockParent ClockGap DecideCanary Rollback EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode
 		FanOut FireSchedule Found MoveSink NodeDown NodeRemove NodeUp Orphan PlaceGroup PlaceSockets Publish PutChunk
 		RaiseFeatureLevel RecordEdit RedriveDead RemoveClass RemoveProcessor RemoveQueue RemoveSink RemoveSocket
+		ForwardIngested Ingest RemoveSource
 		RerunCall ReviewManifest SendCall SetFeatureLevel SetState SetTargets StartWorkflow Steer Throttle Tick Update`)
 
 	allowedQueries = strings.Fields("chunks journal pins")
-	deniedQueries  = strings.Fields(`call list stats gates schedules dead explain logs redrive find sinks waiting standings workflow
-		calls key resolve mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs workflow_pins`)
+	deniedQueries  = strings.Fields(`call canary list stats gates schedules named_schedules dead explain logs redrive find sinks sources pressure waiting standings workflow
+		calls key resolve mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins`)
 )
 
 const tokenText = "a-token-for-the-gpu-pool-of-this-test"
@@ -333,13 +336,10 @@ func TestWorkerNodeTakesCallsOnlyOnceItIsInTheModel(t *testing.T) {
 }
 
 func TestWorkerNodeUploadsOnlyJSON(t *testing.T) {
-	h := twoPools(t).joinAsWorker()
+	l := poolsWithSockets(t).newLessee("holder")
+	claim := claimOf(l.lease("1"))
 	for text, want := range map[string]error{"[1]": nil, "[1": messages.Invalid, "\"\xff\"": messages.Invalid} {
-		stream, err := h.OpenStream(t.Context(), h.server, cluster.StreamValues)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := cluster.Upload(t.Context(), stream, 1, []messages.Large{{Text: []byte(text)}}); !errors.Is(err, want) {
+		if _, err := l.putValue(claim, []byte(text)); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", text, err, want)
 		}
 	}

@@ -19,21 +19,27 @@ import (
 // backup writes a backup of the running network. See backup.Write.
 func (n *Node) backup(ctx context.Context, request *messages.BackupRequest, to io.Writer) error {
 	for {
-		header, err := n.latestHeader(ctx)
+		source, err := n.backupSource(ctx)
 		if err != nil {
 			return err
 		}
-		header.Began = n.boundary.now().UnixMicro()
-		groups := func(ctx context.Context) (int, error) {
-			h, err := n.latestHeader(ctx)
-			return h.Groups, err
-		}
-		err = backup.Write(ctx, backup.Source{Header: header, Keys: n.keys.All, ReadIndex: n.router.ReadIndex, Groups: groups, Snapshot: n.snapshotOf,
-			Blobs: n.blobs, KnownBlobs: request.GetKnownBlobs()}, request.GetAfter(), to)
+		source.KnownBlobs = request.GetKnownBlobs()
+		err = backup.Write(ctx, source, request.GetAfter(), to)
 		if !errors.Is(err, backup.ErrGrown) || len(request.GetAfter()) > 0 {
 			return err
 		}
 	}
+}
+
+// backupSource returns the network as the source of a backup that starts now.
+func (n *Node) backupSource(ctx context.Context) (backup.Source, error) {
+	header, err := n.latestHeader(ctx)
+	header.Began = n.boundary.now().UnixMicro()
+	groups := func(ctx context.Context) (int, error) {
+		h, err := n.latestHeader(ctx)
+		return h.Groups, err
+	}
+	return backup.Source{Header: header, Keys: n.keys.All, ReadIndex: n.router.ReadIndex, Groups: groups, Snapshot: n.snapshotOf, Blobs: n.blobs}, err
 }
 
 // latestHeader returns archiveHeader once this node's model has all committed changes.

@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/api/tables"
 	"github.com/elasticcode/flow/internal/blob"
+	"github.com/elasticcode/flow/internal/broker"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )
@@ -33,7 +34,9 @@ type boundary struct {
 	sql         tables.Engine   // nil: statements are not run
 	expressions api.Expressions // nil: workflows cannot have expressions
 
-	openBucket func(ctx context.Context, address string, secret *string) (blob.Bucket, error) // nil in the simulator
+	openBucket  func(ctx context.Context, address string, secret *string) (blob.Bucket, error)  // nil in the simulator
+	openArchive func(ctx context.Context, address string, secret *string) (blob.Archive, error) // nil in the simulator
+	brokers     broker.Clients                                                                  // nil in the simulator
 	// watch lets the world see what is applied to a group; nil: it does not look.
 	watch func(*raftstore.Group, raftstore.Observer) raftstore.Observer
 	// tell lets the world see what a group's log says; nil: it does not look.

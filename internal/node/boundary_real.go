@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/internal/api/tables/sqlite"
 	"github.com/elasticcode/flow/internal/blob/s3store"
+	"github.com/elasticcode/flow/internal/broker/clients"
 	"github.com/elasticcode/flow/internal/source"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
@@ -44,6 +45,8 @@ func openWorld(c Config, p *place, logger *slog.Logger) (boundary, error) {
 		sql:         sqlite.Select,
 		expressions: c.expressions(),
 		openBucket:  s3store.Open,
+		openArchive: s3store.OpenArchive,
+		brokers:     clients.All{},
 		disk:        func() (free, total uint64) { return disk(p.path) },
 	}, nil
 }

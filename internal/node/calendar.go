@@ -2,9 +2,13 @@ package node
 
 import (
 	"context"
+	"math"
+	"time"
 
+	"github.com/elasticcode/flow/actors/leader"
 	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/internal/calendar"
+	ticks "github.com/elasticcode/flow/internal/calendar/planner"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
 )
@@ -43,4 +47,23 @@ func (c calendarOf) Arguments(socket string, s *messages.Schedule, nominal int64
 		return nil
 	})
 	return arguments, misfit
+}
+
+// planner returns the planner of a partition's named schedules. It plans nothing while the network is
+// paused. Without a model it cannot check the schedules' owners, so it tries again.
+func (c calendarOf) planner(partition state) leader.Planner {
+	return func(now int64) (commands []*messages.FireSchedules, again int64) {
+		if c.model.node.paused.Load() {
+			return nil, math.MaxInt64
+		}
+		again = now + time.Second.Microseconds()
+		_ = c.model.View(context.Background(), func(objects kv.View, _ uint64) error {
+			check := func(socket string) func(*messages.NamedSchedule) string { return target.CheckNamed(objects, socket) }
+			return partition.group.View(func(view kv.View, _ uint64) error {
+				commands, again = ticks.Plan(view, now, check)
+				return nil
+			})
+		})
+		return commands, again
+	}
 }

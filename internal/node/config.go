@@ -32,7 +32,7 @@ type Config struct {
 	Port      int      // base port: API, +1 peers, +2 gossip; 0: the first free of 7460, 7470, …
 	Bind      string   // address to listen on; default 127.0.0.1, or with an invite the one that leads to its network
 	Advertise string   // address that others use; default: Bind, or if that is all addresses, one of the machine's own
-	Join      []string // gossip addresses of members
+	Join      []string // gossip addresses of members; on a worker node, also URLs of the API
 	Role      string   // all, server or worker; empty: all
 	JoinToken string   // file with the token of a worker node
 	Zone      string   // the node's failure domain; the replicas of a group are spread over zones
@@ -180,7 +180,7 @@ func (c Config) validate() error {
 			}
 			continue
 		}
-		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" {
+		if host, port, err := net.SplitHostPort(address); (err != nil || host == "" || port == "") && !c.joinsByURL() {
 			return fmt.Errorf("--join %s: must be the host:port of an existing node, where port is that node's --port plus 2", address)
 		}
 	}

@@ -159,7 +159,7 @@ func logNodeChange(log *slog.Logger, was, now *messages.Object) {
 	case was.GetStatus() == now.Status && was.GetNode().GetBoot() == node.Boot:
 	case now.Status == model.Up:
 		log.Info("node joined", "event", "node_joined", "peer", now.Name, "role", cmp.Or(node.Role, messages.RoleAll), "address", node.PeerAddress, "rejoined", was != nil)
-	case now.Message == reasonLeaving:
+	case now.Message == model.ReasonLeaving:
 		log.Info("node left", "event", "node_left", "peer", now.Name)
 	default:
 		log.Warn("node is down", "event", "node_down", "peer", now.Name, "reason", now.Message)
@@ -168,7 +168,7 @@ func logNodeChange(log *slog.Logger, was, now *messages.Object) {
 
 func logNodeRemoval(log *slog.Logger, was *messages.Object) {
 	switch {
-	case was.Message == reasonLeaving: // logged when it went down
+	case was.Message == model.ReasonLeaving: // logged when it went down
 	case was.Status == model.Up && was.IsWorkerNode(): // it went down and removed itself between two checks
 		log.Info("node left", "event", "node_left", "peer", was.Name)
 	default:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -116,8 +117,9 @@ func testFirstUse(t *testing.T, c *client.Client) {
 		})
 	}
 	all.Wait()
-	for _, kind := range []messages.Kind{messages.Kind_KIND_PROCESSOR, messages.Kind_KIND_QUEUE, messages.Kind_KIND_SOCKET, messages.Kind_KIND_TASK} {
-		if list, err := c.List(t.Context(), &messages.ListRequest{Kind: kind}); err != nil || list.Total != 1 || len(list.Objects) != 1 || !strings.HasPrefix(list.Objects[0].Name, "web") {
+	foreign := func(o *messages.Object) bool { return !strings.HasPrefix(o.Name, "web") }
+	for kind, want := range map[messages.Kind]int{messages.Kind_KIND_PROCESSOR: 1, messages.Kind_KIND_QUEUE: 1, messages.Kind_KIND_SOCKET: 1, messages.Kind_KIND_TASK: 2} {
+		if list, err := c.List(t.Context(), &messages.ListRequest{Kind: kind}); err != nil || int(list.Total) != want || len(list.Objects) != want || slices.ContainsFunc(list.Objects, foreign) {
 			t.Errorf("the list should have only the connection's %s: %v, %v", kind.Word(), list, err)
 		}
 	}

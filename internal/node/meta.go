@@ -17,11 +17,15 @@ type metaObserver struct {
 	rep        *replica
 	rebalancer *leaderTask
 	reviewer   *leaderTask
+	backup     *leaderTask
+	judge      *leaderTask
 }
 
 func (o *metaObserver) attach(rep *replica) error {
 	o.rep, o.rebalancer = rep, &leaderTask{node: o.node, run: o.node.rebalance}
 	o.reviewer = &leaderTask{node: o.node, run: o.node.reviewManifests}
+	o.backup = &leaderTask{node: o.node, run: o.node.backUpContinuously}
+	o.judge = &leaderTask{node: o.node, run: o.node.judgeCanaries}
 	return nil
 }
 
@@ -33,6 +37,8 @@ func (o *metaObserver) Leading(uint64) {
 	o.rep.courier.start()
 	o.rebalancer.start()
 	o.reviewer.start()
+	o.backup.start()
+	o.judge.start()
 	o.node.kick()
 }
 
@@ -40,6 +46,8 @@ func (o *metaObserver) Following() {
 	o.rep.courier.stop()
 	o.rebalancer.stop()
 	o.reviewer.stop()
+	o.backup.stop()
+	o.judge.stop()
 }
 
 // changes tells whoever waits that the model has changed.

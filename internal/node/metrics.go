@@ -79,16 +79,17 @@ func (s scrape) flag(f figure, is bool, labels ...string) {
 type nodeFigures struct {
 	node *Node
 
-	build, ready, losses, members         figure
-	backup, paused                        figure
-	slots, assigned, workers, crashes     figure
-	busy, waiting, waited, moves, byState figure
-	diskFree, diskSize, diskReserve, data figure
-	leads, term, last, applied, contact   figure
-	logAhead                              figure
-	accepted, calls, dead, stalled        figure
-	ended, attempts, repeat               figure
-	sinkBehind, sinkFailing, sinkMissed   figure
+	build, ready, losses, members            figure
+	backup, backupLag, paused                figure
+	slots, assigned, workers, crashes        figure
+	busy, waiting, waited, moves, byState    figure
+	diskFree, diskSize, diskReserve, data    figure
+	leads, term, last, applied, contact      figure
+	logAhead                                 figure
+	accepted, calls, dead, stalled           figure
+	ended, attempts, repeat                  figure
+	sinkBehind, sinkFailing, sinkMissed      figure
+	sourceLag, sourceFailing, sourceMessages figure
 }
 
 func newNodeFigures(n *Node) *nodeFigures {
@@ -99,8 +100,9 @@ func newNodeFigures(n *Node) *nodeFigures {
 		losses:  gaugeOf("flow_losses_tolerated", "Number of node failures that the network can currently tolerate, as seen by this node."),
 		members: gaugeOf("flow_members", "Nodes known to gossip, including this one.", "state"),
 
-		backup: gaugeOf("flow_last_backup_timestamp_seconds", "Start time of the network's last stored backup, in Unix seconds, or 0 if there is none."),
-		paused: gaugeOf("flow_paused", "Whether the whole network is paused."),
+		backup:    gaugeOf("flow_last_backup_timestamp_seconds", "Start time of the network's last stored backup, in Unix seconds, or 0 if there is none."),
+		backupLag: gaugeOf("flow_backup_lag_seconds", "Age of the latest time that the continuous backup covers. Reported by the meta group's leader."),
+		paused:    gaugeOf("flow_paused", "Whether the whole network is paused."),
 
 		slots:    gaugeOf("flow_slots", "CPU slots that the node offers."),
 		assigned: gaugeOf("flow_slots_assigned", "CPU slots of the node that are assigned to processors."),
@@ -136,13 +138,17 @@ func newNodeFigures(n *Node) *nodeFigures {
 		sinkBehind:  gaugeOf("flow_sink_behind", "Completed calls not yet delivered to the sink. Reported by the partition's leader.", "group", "sink"),
 		sinkFailing: gaugeOf("flow_sink_failing", "Whether writes to the sink are failing. Reported by the partition's leader.", "group", "sink"),
 		sinkMissed:  counterOf("flow_sink_missed_total", "Completed calls that will never be delivered to the sink. Reported by the partition's leader.", "group", "sink"),
+
+		sourceLag:      gaugeOf("flow_source_lag", "Messages that the source has yet to read. Reported by the partition's leader.", "source"),
+		sourceFailing:  gaugeOf("flow_source_failing", "Whether the source is failing, or has paused itself. Reported by the partition's leader.", "source"),
+		sourceMessages: counterOf("flow_source_messages_total", "Messages of the source, by outcome. Reported by the partition's leader.", "source", "outcome"),
 	}
 }
 
 func (f *nodeFigures) Describe(to chan<- *prometheus.Desc) {
-	for _, one := range []figure{f.build, f.ready, f.losses, f.members, f.backup, f.paused, f.slots, f.assigned, f.workers, f.crashes,
+	for _, one := range []figure{f.build, f.ready, f.losses, f.members, f.backup, f.backupLag, f.paused, f.slots, f.assigned, f.workers, f.crashes,
 		f.busy, f.waiting, f.waited, f.moves, f.byState, f.diskFree, f.diskSize, f.diskReserve, f.data, f.leads, f.term, f.last, f.applied, f.contact, f.accepted, f.calls, f.stalled, f.dead, f.ended, f.attempts, f.repeat,
-		f.sinkBehind, f.sinkFailing, f.sinkMissed, f.logAhead} {
+		f.sinkBehind, f.sinkFailing, f.sinkMissed, f.sourceLag, f.sourceFailing, f.sourceMessages, f.logAhead} {
 		to <- one.desc
 	}
 }
@@ -173,7 +179,11 @@ func (f *nodeFigures) ofNode(to scrape) {
 	to.put(f.members, float64(gone), "gone")
 
 	if info, err := see(n, modelInfo); err == nil {
-		to.put(f.backup, float64(info.BackupAt)/1e6)
+		continuous := n.localBackupStatus()
+		to.put(f.backup, float64(max(info.BackupAt, continuous.GetPosition()))/1e6)
+		if continuous != nil && continuous.State != messages.BackupHeld && n.router.Here().Leads(messages.Meta) == nil {
+			to.put(f.backupLag, float64(continuous.Lag)/1e3)
+		}
 		to.flag(f.paused, info.Paused)
 	}
 
@@ -247,6 +257,7 @@ func (f *nodeFigures) ofGroup(to scrape, group string, r *replica) {
 		return
 	}
 	f.ofSinks(to, group, r)
+	f.ofSources(to, r)
 	_ = r.View(func(view kv.View, _ uint64) error { // a replica that cannot be read tells nothing of its calls
 		kept, open := partition.Kept(view), partition.Count(view, "")
 		to.put(f.accepted, float64(kept.Accepted), group)

@@ -48,6 +48,8 @@ func (i networkInfo) Info(ctx context.Context) (*messages.NetworkInfo, error) {
 	}
 	info.Unreachable = n.unreachable(info.Nodes)
 	n.addBlockedNodes(ctx, info)
+	info.Backup = n.backupStatus(ctx)
+	info.BackupAt = max(info.BackupAt, info.Backup.GetPosition())
 	groups := n.groups(ctx, due)
 	for _, g := range groups {
 		info.Groups = append(info.Groups, n.groupInfo(ctx, g, name))

@@ -24,6 +24,7 @@ import (
 	"github.com/elasticcode/flow/cluster/rotation"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/api"
+	"github.com/elasticcode/flow/internal/archive/continuous"
 	"github.com/elasticcode/flow/internal/node/eventlog"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
@@ -65,7 +66,8 @@ type Node struct {
 	metrics  *metrics
 	demand   *demandLoop
 	rollback *rollback.Guard
-	trouble  atomic.Pointer[string] // why this node must not lead; nil or empty: it may
+	archiver atomic.Pointer[continuous.Writer] // nil unless this node writes the continuous backup
+	trouble  atomic.Pointer[string]            // why this node must not lead; nil or empty: it may
 
 	paused    atomic.Bool // the network is, as this node's model has it
 	level     uint32      // the highest feature level that this node supports
@@ -207,12 +209,13 @@ func (n *Node) openNetwork(c *closers) (err error) {
 	}
 	port := n.place.seat.Entry().Port
 	if n.peers, err = peer.New(peer.Config{Network: n.peerNetwork(), Address: join(n.config.Bind, port+1), Node: n.self.Node,
-		Resolve: n.resolve, Removed: n.removed, OnRemoved: n.endRemoved, Logger: n.log}); err != nil {
+		Resolve: n.resolve, Removed: n.removed, OnRemoved: n.endRemoved, SecureTunnel: n.secureTunnel(), Logger: n.log}); err != nil {
 		return err
 	}
 	c.add("peers", func(context.Context) error { return n.peers.Close() })
 	n.startKeyExchange()
 	n.peers.Handle(rotation.Kind, n.rotationStep)
+	n.peers.Handle(kindBackupStatus, n.serveBackupStatus)
 	n.copies = n.peers.CopyLayer()
 	n.tasks.Go(n.serveSnapshots)
 	if err := n.startRollbackGuard(c); err != nil {

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/testports"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/sim/chaos/ports"
 )
 
 // The test binary is the watchdog of its own workers.
@@ -74,7 +74,7 @@ func newWorld(t *testing.T, nodes int, change ...func(*Config)) *world {
 // freePorts returns the first of three consecutive free ports.
 func freePorts(t *testing.T) int {
 	t.Helper()
-	port, err := ports.Reserve("127.0.0.1")
+	port, err := testports.Reserve("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}

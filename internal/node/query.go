@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/retention"
 	"github.com/elasticcode/flow/internal/partition/schedules"
 	"github.com/elasticcode/flow/internal/partition/sinks"
+	partitionsources "github.com/elasticcode/flow/internal/partition/sources"
 	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
@@ -31,9 +32,14 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 	if rep == nil || rep.partition == nil {
 		return nil, messages.Errorf(messages.NotLeader, "query partition", fmt.Sprint(q.GetGroup()), "this node does not store the requested data; try again, or use another node")
 	}
+	awaitItems(ctx, rep, q.GetItems())
 	response := &messages.QueryResponse{}
 	err := rep.View(func(view kv.View, applied uint64) error {
 		response.Index = applied
+		if q.GetSources() != nil {
+			response.Sources = rep.reader.reports(view)
+			return nil
+		}
 		return n.answer(view, q, response)
 	})
 	return response, err
@@ -109,6 +115,8 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 		return err
 	case *messages.QueryRequest_Chunks:
 		to.Chunks = &messages.Chunks{Data: values.Chunks(view, q.Chunks.GetHash(), q.Chunks.GetFirst(), min(q.Chunks.GetCount(), maxChunks))}
+	case *messages.QueryRequest_Lease:
+		to.Lease = partition.Lease(view, q.Lease)
 	case *messages.QueryRequest_Blobs:
 		to.Blobs = values.Blobs(view, q.Blobs)
 	case *messages.QueryRequest_CallBlobs:
@@ -117,8 +125,12 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 		return err
 	case *messages.QueryRequest_Schedules:
 		to.Schedules = schedules.List(view)
+	case *messages.QueryRequest_NamedSchedules:
+		to.NamedSchedules = schedules.ListNamed(view, q.NamedSchedules)
 	case *messages.QueryRequest_Sinks:
 		to.Sinks = sinks.List(view, q.Sinks.GetSink())
+	case *messages.QueryRequest_Pressure:
+		to.Pressure = partitionsources.Pressure(view, q.Pressure.GetSockets())
 	case *messages.QueryRequest_Waiting:
 		to.Waiting = partition.Waiting(view)
 	case *messages.QueryRequest_Standings:
@@ -135,6 +147,10 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 		var err error
 		to.Journal, to.Call, err = partition.Journal(view, q.Journal, now)
 		return err
+	case *messages.QueryRequest_Recording:
+		return partition.Recording(view, q.Recording, now, to)
+	case *messages.QueryRequest_Canary:
+		to.Canary = partition.CanaryCounts(view, q.Canary.GetProcessor())
 	case *messages.QueryRequest_Pins:
 		to.Pins = partition.PinnedCode(view, q.Pins.GetProcessor())
 	case *messages.QueryRequest_WorkflowPins:

@@ -29,7 +29,8 @@ type replica struct {
 	*raftstore.Group
 	partition *leader.Partition // nil for the meta group
 	courier   *courier
-	carrier   *carrier // likewise
+	carrier   *carrier      // likewise
+	reader    *sourceReader // nil for the meta group
 	progress  progress
 }
 
@@ -152,6 +153,7 @@ func (r *replicas) remove(ctx context.Context, id messages.GroupID, incarnation 
 		if rep.partition != nil {
 			rep.partition.Stop()
 			rep.carrier.stop()
+			rep.reader.stop()
 		}
 		rep.courier.stop()
 	}
@@ -190,7 +192,9 @@ type partitionObserver struct {
 func (o *partitionObserver) attach(rep *replica) (err error) {
 	o.rep = rep
 	rep.carrier = newCarrier(o.node, rep)
-	rep.partition, err = leader.NewPartition(o.node.system, leader.PartitionConfig{ID: rep.ID(), Group: rep.Group, State: state{rep.Group, &o.node.paused}, Calendar: calendarOf{localModel{o.node}}})
+	rep.reader = newSourceReader(o.node, rep)
+	applied, calendar := state{rep.Group, &o.node.paused}, calendarOf{localModel{o.node}}
+	rep.partition, err = leader.NewPartition(o.node.system, leader.PartitionConfig{ID: rep.ID(), Group: rep.Group, State: applied, Tunneled: o.node.isTunneled, Calendar: calendar, Planner: calendar.planner(applied)})
 	return err
 }
 
@@ -205,6 +209,7 @@ func (o *partitionObserver) Leading(term uint64) {
 		o.rep.courier.start()
 	}
 	o.rep.carrier.start()
+	o.rep.reader.start()
 	o.rep.partition.Leading(term)
 	tellGone(o.rep.partition, o.node.gossip.Members())
 	o.node.kick()
@@ -213,6 +218,7 @@ func (o *partitionObserver) Leading(term uint64) {
 func (o *partitionObserver) Following() {
 	o.rep.partition.Following()
 	o.rep.carrier.stop()
+	o.rep.reader.stop()
 	o.rep.courier.stop()
 }
 

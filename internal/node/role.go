@@ -24,6 +24,11 @@ func (c Config) isWorker() bool { return c.Role == messages.RoleWorker }
 
 // validateRole rejects an unknown role, and flags that the role cannot use.
 func (c Config) validateRole() error {
+	if c.joinsByURL() {
+		if err := c.validateJoinURLs(); err != nil {
+			return err
+		}
+	}
 	switch c.Role {
 	case "", messages.RoleAll, messages.RoleServer:
 		if c.JoinToken != "" {
@@ -38,7 +43,7 @@ func (c Config) validateRole() error {
 		return fmt.Errorf("--role %s: must be all, server or worker", c.Role)
 	}
 	if len(c.Join) == 0 {
-		return errors.New("--role worker: requires --join with the host:port of at least one server; the port is that server's --port plus 2")
+		return errors.New("--role worker: requires --join with the URL of the API, or with the host:port of at least one server; the port is that server's --port plus 2")
 	}
 	for _, flag := range []struct {
 		name string
@@ -60,7 +65,7 @@ func (c Config) validateRole() error {
 		return fmt.Errorf("--bind %s: a worker node on a non-loopback address requires --join-token; create one with `flowcli add join-token NAME`. If the network has no authentication and only trusted machines can reach it, use --insecure instead", c.Bind)
 	}
 	for _, address := range c.Join {
-		if _, err := peerAddressOf(address); err != nil {
+		if _, err := peerAddressOf(address); err != nil && !c.joinsByURL() {
 			return err
 		}
 	}

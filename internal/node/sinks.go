@@ -9,11 +9,13 @@ import (
 
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/spread"
+	"github.com/elasticcode/flow/internal/broker"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/internal/partition/sinks"
 	"github.com/elasticcode/flow/internal/sink"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/sinkurl"
 )
 
 // carrier delivers a partition's completed calls to sinks while this node leads the partition.
@@ -76,6 +78,9 @@ func (m modelSinks) known() []*messages.Object {
 }
 
 func (m modelSinks) Open(ctx context.Context, s *messages.Sink) (sink.Target, error) {
+	if connection, topic := sinkurl.ConnectionOf(s.GetTo()); connection != "" {
+		return sink.NewBrokerTarget(m.node.boundary.brokers, topic, func(ctx context.Context) (broker.Settings, error) { return m.node.connection(ctx, connection) }), nil
+	}
 	return sink.Open(ctx, s, func(name string) (string, error) { return m.node.Secret(ctx, name) })
 }
 

@@ -64,7 +64,7 @@ func (w *workerNode) serveAPI(c *closers, listener net.Listener) {
 // knows which worker node they come from.
 func (w *workerNode) newProxy() (http.Handler, *http.Transport) {
 	transport := &http.Transport{Protocols: new(http.Protocols), DisableCompression: true, IdleConnTimeout: clients.IdleTimeout / 2,
-		HTTP2: &http.HTTP2Config{SendPingTimeout: forwardPing, PingTimeout: forwardPing},
+		HTTP2: &http.HTTP2Config{SendPingTimeout: w.timeout(forwardPing), PingTimeout: w.timeout(forwardPing)},
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return remoteCluster{w}.openStream(ctx, cluster.StreamAPI)
 		}}

@@ -119,6 +119,9 @@ func (m *membership) join(ctx context.Context) error {
 		} else if errors.Is(err, trust.ErrNoJoinResponse) && m.token.IsZero() {
 			err = fmt.Errorf("%w (a network with authentication requires --join-token)", err)
 		}
+		if m.config.joinsByURL() && rejection == nil {
+			return err
+		}
 		failures = append(failures, address+": "+err.Error())
 	}
 	switch {
@@ -133,6 +136,9 @@ func (m *membership) join(ctx context.Context) error {
 
 // joinAddresses returns the peer addresses of the known servers, and then those from --join.
 func (m *membership) joinAddresses() (addresses []string) {
+	if m.config.joinsByURL() {
+		return []string{messages.TunnelAddress} // the proxy chooses the server
+	}
 	for _, s := range m.serversInOrder() {
 		addresses = append(addresses, s.PeerAddress)
 	}
@@ -159,6 +165,7 @@ func (m *membership) joined(response *messages.WorkerJoinResponse) error {
 	m.servers, m.server = response.Servers, messages.NodeID(response.Servers[0].Node)
 	m.mu.Unlock()
 	m.peers.SetNetwork(m.network)
+	wake.Up(m.serversChanged)
 	return nil
 }
 
@@ -185,6 +192,7 @@ func (m *membership) poll(ctx context.Context) error {
 	m.mu.Lock()
 	m.servers = v.Servers
 	m.mu.Unlock()
+	wake.Up(m.serversChanged)
 	m.view.Store(v)
 	if created := v.GetNode().GetCreated(); created != 0 {
 		if m.created != 0 && m.created != created {
@@ -218,7 +226,7 @@ func (w *workerNode) requestAny(ctx context.Context, kind peer.Kind, m proto.Mes
 			w.server = messages.NodeID(s.Node)
 			w.mu.Unlock()
 		}
-		limited, cancel := context.WithTimeout(ctx, requestTimeout)
+		limited, cancel := context.WithTimeout(ctx, w.timeout(requestTimeout))
 		response, failed := w.peers.Request(limited, messages.NodeID(s.Node), kind, body)
 		cancel()
 		if !errors.Is(failed, messages.Unavailable) && !errors.Is(failed, messages.Deadline) && !errors.Is(failed, context.DeadlineExceeded) || ctx.Err() != nil {
@@ -239,8 +247,11 @@ func (w *workerNode) serversInOrder() []*messages.ServerAddress {
 	return slices.Concat(w.servers[first:], w.servers[:first])
 }
 
-// resolve returns the peer address of a server.
+// resolve returns the peer address of a server. Behind a tunnel, that is its ID.
 func (w *workerNode) resolve(id messages.NodeID) (string, bool) {
+	if w.config.joinsByURL() {
+		return string(id), true
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, s := range w.servers {

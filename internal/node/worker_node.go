@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/cluster/tunnel"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/discovery"
 	"github.com/elasticcode/flow/messages"
@@ -38,6 +40,7 @@ type workerNode struct {
 	peers  *peer.Transport
 	router *cluster.Router
 	blobs  *blobs.Client
+	claims claims
 	system *actors.System
 	agent  *agent.Agent
 	code   code
@@ -45,6 +48,8 @@ type workerNode struct {
 
 	view    atomic.Pointer[messages.WorkerView] // nil until the first has arrived
 	leaving atomic.Bool
+
+	serversChanged chan struct{} // signalled when servers is set
 
 	mu      sync.Mutex
 	servers []*messages.ServerAddress
@@ -54,7 +59,8 @@ type workerNode struct {
 
 // runWorkerNode runs a worker node until ctx ends, or until it is rejected permanently.
 func runWorkerNode(ctx context.Context, config Config, level uint32) (err error) {
-	w := &workerNode{config: config, log: config.Logger, guard: guard.New(guard.Config{}), problem: "the node has not joined a network yet"}
+	w := &workerNode{config: config, log: config.Logger, guard: guard.New(guard.Config{}), serversChanged: make(chan struct{}, 1),
+		problem: "the node has not joined a network yet"}
 	var c closers
 	defer func() {
 		if err = errors.Join(err, c.close(leaveLimit)); w.place != nil && w.place.used {
@@ -67,6 +73,11 @@ func runWorkerNode(ctx context.Context, config Config, level uint32) (err error)
 	// The node follows its view while it stops, because its last calls still need the servers.
 	following, stopFollowing := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopFollowing()
+	if config.joinsByURL() {
+		var reverse sync.WaitGroup
+		reverse.Go(func() { w.keepReverseConnections(following) })
+		defer func() { stopFollowing(); reverse.Wait() }()
+	}
 	rejected := make(chan error, 1)
 	go func() { rejected <- w.follow(following) }()
 	select {
@@ -102,7 +113,15 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 	w.place.secured = !w.token.IsZero()
 	hostname, _ := os.Hostname()
 	port := w.place.seat.Entry().Port
-	if w.key, err = trust.OpenWorkerIdentity(filepath.Join(w.place.path, trust.WorkerKeyFile), hostname+"/"+join(w.config.Advertise, port+1)); err != nil {
+	peerAddress := join(w.config.Advertise, port+1)
+	location := hostname + "/" + peerAddress
+	if w.config.joinsByURL() {
+		peerAddress, location = messages.TunnelAddress, tunnelLocation(port)
+		if w.world.network, err = tunnel.NewNetwork(w.config.Join); err != nil {
+			return err
+		}
+	}
+	if w.key, err = trust.OpenWorkerIdentity(filepath.Join(w.place.path, trust.WorkerKeyFile), location); err != nil {
 		return err
 	}
 	self, id := w.place.directory.Identity(), w.key.ID(w.token)
@@ -112,7 +131,7 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 		return err
 	}
 	w.info = &messages.NodeInfo{Id: string(id), Name: self.Name, AnyName: w.config.Name == "", Boot: self.Boot, Cpus: int32(w.config.CPUs),
-		ApiAddress: join(w.config.Advertise, port), PeerAddress: join(w.config.Advertise, port+1),
+		ApiAddress: join(w.config.Advertise, port), PeerAddress: peerAddress,
 		Hostname: hostname, Version: messages.Version, FeatureLevel: level, Pid: int32(os.Getpid()), Isolation: isolation, Labels: w.config.Labels, Zone: w.config.Zone}
 	w.info.Resources = w.config.Resources
 	w.config.gauge(w.info, w.world.disk)
@@ -121,7 +140,7 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 	if !w.token.IsZero() {
 		network = w.key.Network(network)
 	}
-	if w.peers, err = peer.New(peer.Config{Network: network, Address: join(w.config.Bind, port+1), Node: id, Resolve: w.resolve, Logger: w.log}); err != nil {
+	if w.peers, err = peer.New(peer.Config{Network: network, Address: join(w.config.Bind, port+1), Node: id, Resolve: w.resolve, Tunneled: w.config.joinsByURL(), Logger: w.log}); err != nil {
 		return err
 	}
 	c.add("peers", func(context.Context) error { return w.peers.Close() })
@@ -134,7 +153,11 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 	}
 	w.serveAPI(c, listener)
 	w.place.used = true
-	w.say("worker node with its API on http://%s, peers on %s, data in %s", w.info.ApiAddress, w.info.PeerAddress, w.place.path)
+	peers := "peers on " + peerAddress
+	if w.config.joinsByURL() {
+		peers = "tunnels to " + strings.Join(w.config.Join, " or ")
+	}
+	w.say("worker node with its API on http://%s, %s, data in %s", w.info.ApiAddress, peers, w.place.path)
 	return nil
 }
 
@@ -145,7 +168,7 @@ func (w *workerNode) openWork(c *closers) (err error) {
 	}
 	remote := remoteCluster{w}
 	w.router = cluster.NewRouter(cluster.RouterConfig{Self: messages.NodeID(w.info.Id), Local: remote, Peers: w.peers, Placement: remote.holders, Level: remote.Level,
-		Unserved: func(messages.GroupID) (why, remedy string) { return "", "" }, Slow: isSlowToResolve})
+		Unserved: func(messages.GroupID) (why, remedy string) { return "", "" }, Slow: isSlowToResolve, MinTimeout: w.timeout(0)})
 	if w.code, err = openCode(w.config, w.place, w.info.Isolation, func() bool { return w.view.Load().GetApart() }, remote, w.log); err != nil {
 		return err
 	}
@@ -165,9 +188,13 @@ func (w *workerNode) openWork(c *closers) (err error) {
 		w.system.Deliver(from, body)
 		return nil, nil
 	})
-	w.agent, err = agent.NewAgent(w.system, agent.AgentConfig{Boot: w.info.Boot, CPUs: w.config.CPUs, Grace: w.config.Grace, Name: w.name, Hostname: w.info.Hostname,
-		Memory: w.config.offeredMemory(), Resources: w.config.Resources, Proposer: w.router, Values: remote, Partitions: w.router,
-		Blobs:        agent.Blobs{Store: w.blobs.Store, Fetch: w.blobs.Fetch, Allow: remote.allowBlobs},
+	var fetchTimeout time.Duration
+	if w.config.joinsByURL() {
+		fetchTimeout = tunnelFetchTimeout
+	}
+	w.agent, err = agent.NewAgent(w.system, agent.AgentConfig{FetchTimeout: fetchTimeout, Boot: w.info.Boot, CPUs: w.config.CPUs, Grace: w.config.Grace, Name: w.name, Hostname: w.info.Hostname,
+		Memory: w.config.offeredMemory(), Resources: w.config.Resources, Proposer: remote, Values: remote, Partitions: w.router,
+		Blobs:        agent.Blobs{Store: w.blobs.Store, Fetch: remote.fetchBlobs, Allow: remote.allowBlobs},
 		Environments: w.code.source, Workers: w.code.workers, Leader: anyLeader})
 	return err
 }

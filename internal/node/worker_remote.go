@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"errors"
 	"net"
 
 	"google.golang.org/protobuf/proto"
@@ -45,32 +46,62 @@ func isSlowToResolve(m proto.Message) bool {
 func (r remoteCluster) Level() uint32 { return r.node.view.Load().GetFeatureLevel() }
 
 // Fetch implements agent.Values.
-func (r remoteCluster) Fetch(ctx context.Context, group messages.GroupID, ref messages.Reference) ([]byte, error) {
-	return r.node.router.Fetch(ctx, group, ref)
+func (r remoteCluster) Fetch(ctx context.Context, group messages.GroupID, ref messages.Reference) (text []byte, err error) {
+	err = r.withClaim(ctx, func(claim *cluster.Claim) (err error) {
+		text, err = r.node.router.FetchFor(ctx, claim, group, ref)
+		return err
+	})
+	return text, err
+}
+
+func (r remoteCluster) fetchBlobs(ctx context.Context, group messages.GroupID, refs []messages.Reference) error {
+	return r.withClaim(ctx, func(claim *cluster.Claim) error { return r.node.blobs.Fetch(ctx, claim, group, refs) })
 }
 
 // Bring implements agent.Values.
 func (r remoteCluster) Bring(ctx context.Context, group messages.GroupID, _ bool, all []messages.Large) error {
-	all, blobs := messages.SplitBlobs(all)
-	if len(blobs) > 0 {
-		if err := r.node.blobs.Bring(ctx, group, blobs); err != nil {
-			return err
-		}
-	}
 	if len(all) == 0 {
 		return nil
 	}
-	c, err := r.openStream(ctx, cluster.StreamValues)
-	if err != nil {
-		return err
+	texts, blobs := messages.SplitBlobs(all)
+	err := r.withClaim(ctx, func(claim *cluster.Claim) error {
+		if len(blobs) > 0 {
+			if err := r.node.blobs.Bring(ctx, claim, group, blobs); err != nil {
+				return err
+			}
+		}
+		if len(texts) == 0 {
+			return nil
+		}
+		c, err := r.openStream(ctx, cluster.StreamValues)
+		if err != nil {
+			return err
+		}
+		return cluster.Upload(ctx, c, claim, group, texts)
+	})
+	if errors.Is(err, messages.Denied) { // the lease has ended, so the agent must give up the attempt
+		return messages.Errorf(messages.Conflict, "store data", "", "%s", messages.InfoOf(err).Reason)
 	}
-	return cluster.Upload(ctx, c, group, all)
+	return err
 }
 
 // allowBlobs has a server check that a running call may name blobs.
 func (r remoteCluster) allowBlobs(ctx context.Context, call messages.CallID, processor string, urls []string) ([]messages.Reference, error) {
-	packed, err := r.node.request(ctx, cluster.KindAllowBlobs, &messages.AllowBlobsRequest{Call: call.Bytes(), Processor: processor, Urls: urls})
-	return messages.UnpackBlobs(packed), err
+	var claim *cluster.Claim
+	if r.Level() >= messages.LevelLeasedReads {
+		claim = r.node.claims.of(ctx)
+	}
+	body, err := r.node.request(ctx, cluster.KindAllowBlobs, &messages.AllowBlobsRequest{Call: call.Bytes(), Processor: processor, Urls: urls, Receipts: claim != nil})
+	if err != nil || claim == nil {
+		return messages.UnpackBlobs(body), err
+	}
+	response := new(messages.AllowBlobsResponse)
+	if err := proto.Unmarshal(body, response); err != nil {
+		return nil, err
+	}
+	refs := messages.UnpackBlobs(response.Blobs)
+	claim.Add(refs, response.Receipts)
+	return refs, nil
 }
 
 // openStream opens a stream to the first server that accepts it.

@@ -28,8 +28,8 @@ const (
 	sweepEvery = time.Second
 	// nodeChangeTimeout is the timeout for recording a worker node's change in the model.
 	nodeChangeTimeout = 5 * time.Second
-	// reasonLeaving is the message of a worker node that is shutting down gracefully.
-	reasonLeaving = "the node is stopping"
+	// leaseQueryTimeout is the timeout for checking that a worker node is running a call.
+	leaseQueryTimeout = 5 * time.Second
 )
 
 // workerService is a server's side of its worker nodes. It implements allowlist.Server, and is
@@ -102,9 +102,10 @@ func (s *workerService) run(ctx context.Context) {
 
 // checkAlive probes a worker node whose connection has closed. One failure is then enough to
 // record it as down. If that was wrong, the node sees it in its view and announces itself again.
+// A tunnel also closes when a proxy restarts, so its node is left to the meta leader's repeated probes.
 func (s *workerService) checkAlive(ctx context.Context, id messages.NodeID) {
 	o := s.nodeObject(id)
-	if o.GetStatus() != model.Up || s.peers.Probe(ctx, id, o.GetNode().PeerAddress) == nil {
+	if o.GetStatus() != model.Up || o.GetNode().PeerAddress == messages.TunnelAddress || s.peers.Probe(ctx, id, o.GetNode().PeerAddress) == nil {
 		return
 	}
 	err := s.record(ctx, &messages.NodeDown{Node: o.Id, Boot: o.GetNode().Boot, Reason: "the node stopped responding"})
@@ -151,6 +152,9 @@ func (s *workerService) Announce(ctx context.Context, node *messages.NodeInfo) e
 			return err
 		}
 	}
+	if node.PeerAddress == messages.TunnelAddress {
+		return messages.Errorf(messages.Unavailable, "add node", node.Name, "%s to server %s", reason, s.name()).WithHint("check the proxy's limits on connections")
+	}
 	return messages.Errorf(messages.Unavailable, "add node", node.Name, "%s from server %s", reason, s.name()).WithHint("check the firewall, --bind and --advertise")
 }
 
@@ -158,7 +162,7 @@ func (s *workerService) Announce(ctx context.Context, node *messages.NodeInfo) e
 // That node is down in the model, which would replace it and restart those calls.
 func (s *workerService) checkNamesake(ctx context.Context, node *messages.NodeInfo) error {
 	other := s.nodeObject(messages.NodeID(node.Name)) // the lookup also accepts a name
-	if node.AnyName || other.GetMessage() != reasonLeaving || other.Id == node.Id || s.peers.Probe(ctx, messages.NodeID(other.Id), other.GetNode().PeerAddress) != nil {
+	if node.AnyName || other.GetMessage() != model.ReasonLeaving || other.Id == node.Id || s.peers.Probe(ctx, messages.NodeID(other.Id), other.GetNode().PeerAddress) != nil {
 		return nil
 	}
 	return messages.Errorf(messages.Conflict, "add node", node.Name, "the name is taken by node %s, which is still stopping", other.Id).
@@ -168,7 +172,7 @@ func (s *workerService) checkNamesake(ctx context.Context, node *messages.NodeIn
 // Leave records a stopping worker node as down, which moves its slots. Once its calls have ended,
 // it removes the node.
 func (s *workerService) Leave(ctx context.Context, node messages.NodeID, q *messages.WorkerLeaveRequest) error {
-	err := s.record(ctx, &messages.NodeDown{Node: string(node), Boot: q.Boot, Reason: reasonLeaving})
+	err := s.record(ctx, &messages.NodeDown{Node: string(node), Boot: q.Boot, Reason: model.ReasonLeaving})
 	if err == nil && q.Done {
 		err = s.record(ctx, &messages.NodeRemove{Node: string(node)})
 	}
@@ -231,7 +235,7 @@ func (s *workerService) Read(group messages.GroupID, f func(view kv.View, applie
 }
 
 func (s *workerService) Resolve(ctx context.Context, group messages.GroupID, c *messages.Complete, processor, commit string) error {
-	return s.agent.ResolveOutcome(ctx, group, c, processor, commit)
+	return s.agent.ResolveOutcome(guard.FromWorkerNode(ctx), group, c, processor, commit)
 }
 
 func (s *workerService) SessionOf(ctx context.Context, call messages.CallID) (string, error) {
@@ -247,8 +251,25 @@ func (s *workerService) SessionOf(ctx context.Context, call messages.CallID) (st
 	return response.Call.Session, nil
 }
 
-func (s *workerService) AllowBlobs(ctx context.Context, call messages.CallID, processor string, urls []string) ([]messages.Reference, error) {
-	return s.api.AllowBlobs(ctx, call, processor, urls)
+func (s *workerService) Lease(ctx context.Context, q *messages.LeaseQuery, latest bool) (*messages.LeaseStatus, error) {
+	group := messages.CallIDFrom(q.Call).Partition()
+	request := &messages.QueryRequest{Group: uint32(group), Query: &messages.QueryRequest_Lease{Lease: q}}
+	ctx, cancel := context.WithTimeout(ctx, leaseQueryTimeout)
+	defer cancel()
+	if latest {
+		var err error
+		if request.Index, err = s.router.ReadIndex(ctx, group); err != nil {
+			return nil, err
+		}
+	}
+	response, err := s.router.Query(ctx, request)
+	return response.GetLease(), err
+}
+
+func (s *workerService) ReceiptKeys() [][]byte { return s.identity.ReceiptKeys() }
+
+func (s *workerService) AllowBlobs(ctx context.Context, from messages.NodeID, call messages.CallID, processor string, urls []string) ([]messages.Reference, error) {
+	return s.api.AllowBlobs(guard.OnWorkerNode(ctx, from), call, processor, urls)
 }
 
 func (s *workerService) CheckManifest(m *messages.Manifest) error { return checkReportedManifest(m) }
@@ -266,11 +287,11 @@ func (s *workerService) Deliver(from messages.NodeID, envelope []byte) {
 }
 
 func (s *workerService) ServeValues(ctx context.Context, from peer.Worker, c net.Conn) {
-	s.uploads.Serve(ctx, from.Token, c)
+	s.uploads.Serve(ctx, from.Token, s.list.Claims(from), c)
 }
 
 func (s *workerService) ServeBlobs(ctx context.Context, from peer.Worker, c net.Conn) {
-	s.blobs.ServeWorker(ctx, string(from.Node), c)
+	s.blobs.ServeWorker(ctx, string(from.Node), s.list.Claims(from), c)
 }
 
 func (s *workerService) ServeAPI(_ context.Context, from peer.Worker, c net.Conn) {

@@ -128,7 +128,7 @@ func (p workerProcess) Send(some ...agent.Work) error {
 			Arguments: w.Arguments, Socket: w.Socket, Tracking: w.Tracking, Trace: w.Trace,
 			Tries: w.Tries, Crashes: w.Crashes, Lost: w.Lost, MaxRetries: w.MaxRetries,
 			Kind: w.Kind, ActorID: w.ActorID, State: w.State, StateTag: w.StateTag, Checkpoint: w.Checkpoint, Turn: w.Turn,
-			Blobs: w.Blobs, Inputs: w.Inputs}
+			Blobs: w.Blobs, Inputs: w.Inputs, ImmediateAnswers: w.ImmediateAnswers}
 	}
 	return p.process.Send(all...)
 }

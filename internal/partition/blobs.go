@@ -32,7 +32,7 @@ func CallBlobs(view kv.View, id messages.CallID, hash []byte, now int64) (*messa
 	if !ok {
 		return nil, retention.Missing(view, "get", id)
 	}
-	refs := append(c.Arguments.References(), messages.References(c.Result, c.Output, c.Artifacts)...)
+	refs := append(c.Arguments.References(), messages.References(c.Result, c.Output, c.Artifacts, c.SeenState)...)
 	switch {
 	case c.Kind.Durable():
 		refs = slices.Concat(refs, journal.ReferencesOf(view, c.Seq), inbox.Of(c).References(view))

@@ -37,15 +37,6 @@ func steer(ctx *apply.Context, c *messages.Steer) (*messages.Reply, *messages.Er
 	})
 }
 
-func answer(ctx *apply.Context, c *messages.Answer) (*messages.Reply, *messages.Error) {
-	return onWorkflow(ctx, "answer", c.Workflow, func(place call.Place) (*messages.Reply, *messages.Error) {
-		if rec := call.At(ctx.Tx, place); rec.Kind.Durable() {
-			return durable.Answer(ctx, rec, c)
-		}
-		return workflows.Answer(ctx, place, c)
-	})
-}
-
 // onWorkflow applies a command to a workflow or a durable call.
 func onWorkflow(ctx *apply.Context, op string, b []byte, do func(call.Place) (*messages.Reply, *messages.Error)) (*messages.Reply, *messages.Error) {
 	id := messages.CallIDFrom(b)

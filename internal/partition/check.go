@@ -50,6 +50,7 @@ func Check(view kv.View) (err error) {
 	c.pressure()
 	c.exemptions()
 	c.tags()
+	c.namedSchedules()
 	c.workflows()
 	c.journals()
 	c.values()

@@ -51,8 +51,10 @@ func (c *check) journals() {
 	}
 	c.that(slices.Equal(awaiting, journal.Awaiting(c.view, nil)), "calls %v wait for events, but the index has %v", awaiting, journal.Awaiting(c.view, nil))
 	c.stalls()
+	c.steps(heads)
 	c.pins(heads)
 	c.inboxes(heads)
+	c.asks()
 }
 
 // journalEntries checks that the entries match the head, and that each request has an open child or
@@ -92,7 +94,7 @@ func (c *check) journalEntries(rec *call.Record, h *journal.Head) {
 	}
 	for i, r := range requests {
 		want := 1
-		if r.Kind == messages.RequestKind_REQUEST_CANCEL {
+		if !r.Kind.HasOutcome() {
 			want = 0
 		}
 		c.that(int(r.Number) == i+1 && answers[r.Number] == want, "request %d of call %s has %d outcomes and open children", r.Number, id, answers[r.Number])
@@ -137,6 +139,21 @@ func (c *check) journalState(rec *call.Record, h *journal.Head) {
 			c.that(h.Deadline == 0 || timer.IsSet(c.view, durable.DeadlineTimer(h)), "call %s is suspended without the timer for its deadline", id)
 			c.that(rec.Crashes == 0 && rec.Lost == 0, "call %s has completed a turn, but its crash counters were not reset", id)
 		}
+	}
+}
+
+// steps checks that steps belong to the internal sockets, and that a held step will be queued again.
+func (c *check) steps(heads map[uint64]*journal.Head) {
+	for _, rec := range c.list {
+		isStep := rec.Step.GetClosure() != nil
+		c.that(isStep == rec.Kind.IsStep() && isStep == (rec.Socket == messages.StepSocket(messages.OwnerSocket(rec.Socket))), "call %s is only partly a step", rec.ID())
+		if rec.Held != messages.Hold_HOLD_STALLED {
+			continue
+		}
+		place, _ := call.Find(c.view, messages.CallIDFrom(rec.Parent))
+		h, parent := heads[place.Seq], c.calls[place.Seq]
+		c.that(h != nil && (h.Stopping || h.StalledSteps && !h.Over && (parent.Stalled != "" || parent.Held != messages.Hold_HOLD_SUSPENDED)),
+			"step %s is held, but its parent will not release it", rec.ID())
 	}
 }
 
@@ -228,6 +245,9 @@ func (c *check) journalValues() []messages.Reference {
 		for _, in := range all[box] {
 			refs = append(refs, messages.References(in.Value)...)
 		}
+	}
+	for _, b := range inbox.AllBroadcasts(c.view) {
+		refs = append(refs, messages.References(b.Answer.Value)...)
 	}
 	return refs
 }

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -41,6 +42,7 @@ func (c *check) values() {
 		refs = append(refs, messages.References(rec.Result, rec.Output)...)
 		c.that(rec.Large == (len(refs) > 0), "call %s references %d large values, but its record says %v", rec.ID(), len(refs), rec.Large)
 		count(refs)
+		count(messages.References(rec.SeenState))
 	}
 	stored := call.CountArtifacts(c.view)
 	c.that(withArtifacts == stored, "%d calls have artifacts, but artifacts are stored for %d calls", withArtifacts, stored)
@@ -57,6 +59,7 @@ func (c *check) values() {
 	c.blobs(blobs)
 
 	var unnamed, chunks uint64
+	uploaded := map[string]uint64{}
 	for _, v := range value.All(c.view) {
 		c.that(v.Names == names[v.Hash], "value %x counts %d references, but a recount found %d", v.Hash, v.Names, names[v.Hash])
 		c.that(v.Names == 0 || v.Whole(), "value %x is referenced, but has only %d chunks", v.Hash, v.Have)
@@ -71,7 +74,12 @@ func (c *check) values() {
 		if v.Names == 0 {
 			unnamed += values.UploadedBytes(c.view, v)
 		}
+		if v.Uploader != "" {
+			c.that(v.Names == 0 && !v.Released, "value %x has had a reference, but still counts toward a join token's uploads", v.Hash)
+			uploaded[v.Uploader] += v.Size
+		}
 	}
+	c.that(maps.Equal(uploaded, value.Uploaders(c.view)), "the uploads of join tokens are counted as %v, but a recount found %v", value.Uploaders(c.view), uploaded)
 	c.that(len(names) == 0, "%d values are referenced, but not stored", len(names))
 	c.that(chunks == value.Chunks(c.view), "values count %d chunks, but %d are stored", chunks, value.Chunks(c.view))
 	c.that(unnamed == c.partition.Unnamed, "the partition counts %d unreferenced bytes, but a recount found %d", c.partition.Unnamed, unnamed)

@@ -5,10 +5,12 @@ import (
 
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/durable"
 	"github.com/elasticcode/flow/internal/partition/gates"
 	"github.com/elasticcode/flow/internal/partition/retention"
 	"github.com/elasticcode/flow/internal/partition/schedules"
 	"github.com/elasticcode/flow/internal/partition/sinks"
+	"github.com/elasticcode/flow/internal/partition/state/processor"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/workflows"
 	"github.com/elasticcode/flow/messages"
@@ -22,7 +24,10 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 	}
 	p := ctx.Processor(c.Processor)
 	limited := p.Config.GetRatelimit()
-	p.Replaced(ctx.Tx, ctx.Partition.Level, c)
+	p.Replaced(ctx.Tx, ctx.Partition.Level, ctx.Now, c)
+	if p.Config.GetCanary().GetId() != c.Canary.GetId() {
+		processor.DropCounts(ctx.Tx, p.ID)
+	}
 	p.Config, p.Leaving = c, false
 	p.SaveConfig(ctx.Tx)
 	p.Credits.Limit(int(c.Concurrency))
@@ -103,5 +108,8 @@ func configureSocket(ctx *apply.Context, c *messages.ConfigureSocket) (*messages
 	}
 	gates.Reconcile(ctx, k, apply.MaxWork)
 	ctx.Settle(k)
+	if steps, ok := ctx.Socket(messages.StepSocket(k.ID)); ok && steps.Stage != socket.Removed {
+		return configureSocket(ctx, durable.StepConfig(c))
+	}
 	return &messages.Reply{}, nil
 }

@@ -31,7 +31,9 @@ func locateItems(view kv.View, id messages.CallID) (seq uint64, ended bool, err 
 	if rec.Held == messages.Hold_HOLD_FOLLOWER {
 		place.Seq = keyed.LoadGroup(view, rec.Group).Leader
 	} else if leader := messages.CallIDFrom(rec.Leader); !leader.IsZero() {
-		if place, ok = call.Find(view, leader); !ok {
+		if original, ok := call.Find(view, leader); ok {
+			place = original
+		} else if rec.Kind == messages.FunctionKind_FUNCTION_GENERATOR { // other calls rarely have items, and their readers need the result
 			return 0, false, messages.Errorf(messages.Gone, opItems, "call "+requested.String(), "the yielded items are unavailable: this call reused the output of call %s, which is no longer stored", leader)
 		}
 	}
@@ -51,7 +53,7 @@ func Items(view kv.View, q *messages.ItemsRequest) (*messages.ItemsResponse, err
 	page, stream := &messages.ItemsResponse{NextOffset: q.Offset}, item.Load(view, seq)
 	if q.Offset < stream.First {
 		return nil, messages.Errorf(messages.Gone, opItems, "call "+q.Id, "item %d was dropped; the oldest stored item is %d", q.Offset, stream.First).
-			WithHint("only the last %d MiB of a generator's output is kept; read the items sooner, or forward each one to another function by adding a plug of type ITEM", messages.MaxItemBytes>>20)
+			WithHint("only the last %d MiB of a call's items are kept; read the items sooner, or forward each one to another function by adding a plug of type ITEM", messages.MaxItemBytes>>20)
 	}
 	size := 0
 	for one := range stream.From(view, q.Offset) {
@@ -64,4 +66,21 @@ func Items(view kv.View, q *messages.ItemsRequest) (*messages.ItemsResponse, err
 	page.NextOffset += uint64(len(page.Items))
 	page.Ended = ended && page.NextOffset >= stream.Next
 	return page, nil
+}
+
+// PendingItems returns the calls whose next items or end a request waits for. It returns nil if Items would
+// return an item, the end or an error.
+func PendingItems(view kv.View, q *messages.ItemsRequest) []messages.CallID {
+	id, err := messages.ParseCallID(q.Id)
+	if err != nil {
+		return nil
+	}
+	seq, ended, err := locateItems(view, id)
+	if err != nil || ended || q.Offset < item.Load(view, seq).Next {
+		return nil
+	}
+	if rec, ok := call.Get(view, seq); ok && rec.ID() != id {
+		return []messages.CallID{id, rec.ID()}
+	}
+	return []messages.CallID{id}
 }

@@ -111,6 +111,12 @@ func (w *waits) suspended(rec *call.Record) *messages.Explanation {
 	for _, child := range h.Children(w.view, 0, 1) {
 		r := requestOf(w.view, h, child)
 		what := cmp.Or(r.Name, r.Target, "a workflow")
+		switch r.Kind {
+		case messages.RequestKind_REQUEST_STEP:
+			what = "step " + what
+		case messages.RequestKind_REQUEST_ASK:
+			what = "a reply to " + r.Event
+		}
 		if h.Open > 1 {
 			what = fmt.Sprintf("%s and %d more", what, h.Open-1)
 		}
@@ -136,6 +142,21 @@ func (w *waits) suspended(rec *call.Record) *messages.Explanation {
 func (w *waits) awaited(rec *call.Record) []*messages.Awaited {
 	if h, ok := journal.Load(w.view, rec.Seq); ok {
 		return h.Waits(w.view)
+	}
+	return nil
+}
+
+// question returns the question of a durable call's first wait for an event, or nil if it does not
+// wait for the event.
+func question(view kv.View, seq uint64, event string) []byte {
+	if h, ok := journal.Load(view, seq); ok {
+		for _, w := range h.WaitsWithQuestions(view) {
+			if w.Event == event && w.HasQuestion {
+				return w.Question
+			} else if w.Event == event {
+				return []byte("null")
+			}
+		}
 	}
 	return nil
 }

@@ -20,6 +20,9 @@ func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, ski
 		places = journal.Stalled(view, socketNumbers(view, q))
 	case q.Durable:
 		places = journal.Awaiting(view, socketNumbers(view, q))
+		if q.Approvals {
+			places = slices.DeleteFunc(places, func(seq uint64) bool { return !journal.NeedsApproval(view, seq) })
+		}
 	default:
 		places = workflow.Awaiting(view)
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/schedules"
 	"github.com/elasticcode/flow/internal/partition/sinks"
 	"github.com/elasticcode/flow/internal/partition/slots"
+	"github.com/elasticcode/flow/internal/partition/sources"
 	"github.com/elasticcode/flow/internal/partition/state/codec"
 	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/internal/partition/workflows"
@@ -121,7 +122,7 @@ var errNotOurs = errors.New("not a partition command")
 var handlers = func() map[messages.CommandType]apply.Command {
 	all := map[messages.CommandType]apply.Command{}
 	for _, c := range slices.Concat(own, calls.Commands, gates.Commands, queues.Commands, schedules.Commands, workflows.Commands,
-		durable.Commands, letters.Commands, requests.Commands, sinks.Commands, slots.Commands, values.Commands) {
+		durable.Commands, letters.Commands, requests.Commands, sinks.Commands, slots.Commands, sources.Commands, values.Commands) {
 		all[c.Type] = c
 	}
 	return all
@@ -129,7 +130,7 @@ var handlers = func() map[messages.CommandType]apply.Command {
 
 // own are the commands that concern several subjects.
 var own = []apply.Command{
-	apply.On(cancel), apply.On(steer), apply.On(answer), apply.Always(tick), apply.Always(retention.ClockGap), apply.Always(throttled), apply.Always(delivered),
+	apply.On(cancel), apply.On(steer), apply.Always(tick), apply.Always(retention.ClockGap), apply.Always(throttled), apply.Always(delivered),
 	apply.On(configureProcessor), apply.On(configureSocket), apply.Always(removeSocket), apply.Always(removeProcessor),
 	apply.On(retainCode),
 }

@@ -93,6 +93,12 @@ func (w *waits) held(rec *call.Record) *messages.Explanation {
 		}
 		why.Until = rec.NotBefore
 		return because(why, Delayed, "delayed until %s, due in %s", apply.TimeText(rec.NotBefore), apply.DurationText(rec.NotBefore-w.now))
+	case messages.Hold_HOLD_STALLED:
+		why.Behind = messages.CallIDFrom(rec.Parent).String()
+		return because(why, Stalled, "the durable function cannot be replayed; this step waits until call %s is resumed or upgraded", why.Behind)
+	case messages.Hold_HOLD_ASK:
+		why.Behind = messages.CallIDFrom(rec.Asked).String()
+		return because(why, Running, "waiting for a reply from call %s", why.Behind)
 	case messages.Hold_HOLD_FOLLOWER:
 		leader := call.At(w.view, call.Place{Seq: keyed.LoadGroup(w.view, rec.Group).Leader})
 		rec.Leader, why.Behind = leader.Id, leader.ID().String()

@@ -84,7 +84,7 @@ func Busiest(view kv.View, q *messages.BusiestQuery) (ranked []*messages.RankedS
 		if len(ranked) >= int(q.Rows) {
 			break
 		}
-		if id := socket.ID(view, k.Number); len(visible) == 0 || visible[id] {
+		if id := socket.ID(view, k.Number); len(visible) == 0 && id == messages.OwnerSocket(id) || visible[id] {
 			ranked = append(ranked, &messages.RankedSocket{Socket: id, Rank: k.Metrics.Rank()})
 		}
 	}

@@ -104,7 +104,7 @@ func (n *notices) add(rec *call.Record, m *messages.Notice) {
 	if !n.inTime(m.Date) || len(n.want.Channels) > 0 && !slices.Contains(n.want.Channels, m.Channel) {
 		return
 	}
-	m.Socket, m.Call, m.Tracking = rec.Socket, rec.ID().String(), messages.CallIDFrom(rec.Tracking).String()
+	m.Socket, m.Call, m.Tracking = messages.OwnerSocket(rec.Socket), rec.ID().String(), messages.CallIDFrom(rec.Tracking).String()
 	n.all = append(n.all, m)
 	n.bytes += NoticeSize(m)
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/calls"
 	"github.com/elasticcode/flow/internal/partition/gates"
+	"github.com/elasticcode/flow/internal/partition/schedules"
 	"github.com/elasticcode/flow/internal/partition/slots"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/storedtext"
@@ -17,6 +18,9 @@ func removeSocket(ctx *apply.Context, r *messages.RemoveSocket) *messages.Reply 
 	k, ok := ctx.Socket(r.Socket)
 	if !ok || k.Stage >= socket.Forced {
 		return ctx.Unchanged(&messages.Reply{})
+	}
+	if k.Stage == socket.Open {
+		schedules.DropNamed(ctx, k.Number, "", apply.MaxWork)
 	}
 	k.Stage = socket.Draining
 	if r.Force {
@@ -53,15 +57,7 @@ func removeProcessor(ctx *apply.Context, r *messages.RemoveProcessor) *messages.
 // says whether slots were taken back: their calls may be leased elsewhere.
 func removeEmpty(ctx *apply.Context) (again bool) {
 	for _, i := range ctx.Sockets.Touched {
-		k := i.Value
-		if (k.Stage == socket.Draining || k.Stage == socket.Forced) && k.Empty() {
-			k.Stage = socket.Removed
-			k.SaveConfig(ctx.Tx)
-			k.ForgetKinds(ctx.Tx)
-			ctx.DropMetrics(k)
-			ctx.Processor(k.Config.Processor).Sockets--
-			calls.RulesChanged(ctx, k.Number, k.Config.Keys)
-		}
+		removeIfEmpty(ctx, i.Value)
 	}
 	for _, i := range ctx.Processors.Touched {
 		p := i.Value
@@ -77,4 +73,22 @@ func removeEmpty(ctx *apply.Context) (again bool) {
 		calls.SetProcessorRate(ctx, p, "")
 	}
 	return again
+}
+
+// removeIfEmpty removes a socket that is being deleted and has no calls. The socket of its steps follows it.
+func removeIfEmpty(ctx *apply.Context, k *socket.Socket) {
+	if k.Stage != socket.Draining && k.Stage != socket.Forced || !k.Empty() {
+		return
+	}
+	k.Stage = socket.Removed
+	k.SaveConfig(ctx.Tx)
+	k.ForgetKinds(ctx.Tx)
+	ctx.DropMetrics(k)
+	ctx.Processor(k.Config.Processor).Sockets--
+	calls.RulesChanged(ctx, k.Number, k.Config.Keys)
+	if steps, ok := ctx.Socket(messages.StepSocket(k.ID)); ok && steps.Stage == socket.Open {
+		steps.Stage = socket.Draining
+		steps.SaveConfig(ctx.Tx)
+		removeIfEmpty(ctx, steps)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/durable"
 	"github.com/elasticcode/flow/internal/partition/gates"
 	"github.com/elasticcode/flow/internal/partition/retention"
+	"github.com/elasticcode/flow/internal/partition/schedules"
 	"github.com/elasticcode/flow/internal/partition/sinks"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/timer"
@@ -117,9 +118,11 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		calls.ExpireActor(ctx, t)
 	case timer.PurgeClass:
 		return calls.PurgeClass(ctx, t, budget)
+	case timer.DropSchedules:
+		return schedules.DropNamed(ctx, uint32(t.Number()), string(t.Value), budget)
 	case timer.DropItems:
 		return retention.DropItems(ctx, t.Number(), budget)
-	case timer.Deadline, timer.StopChildren, timer.SweepJournal:
+	case timer.Deadline, timer.StopChildren, timer.SweepJournal, timer.FailAsks, timer.Broadcast:
 		return durable.Fire(ctx, t)
 	default:
 		apply.Fail("unknown timer kind %d", t.Kind)

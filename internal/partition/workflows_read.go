@@ -18,6 +18,10 @@ func Workflow(view kv.View, q *messages.WorkflowQuery) (*messages.WorkflowStandi
 		return nil, retention.Missing(view, "get", id)
 	}
 	standing := &messages.WorkflowStanding{State: c.State}
+	if c.Kind.Durable() && q.Question != nil { // it names an event instead of a path
+		standing.Question = question(view, c.Seq, *q.Question)
+		return standing, nil
+	}
 	if len(c.Workflow) > 0 {
 		id = messages.CallIDFrom(c.Workflow)
 	}

@@ -151,7 +151,7 @@ func fromTable(file string, table map[string]any) (*messages.Project, error) {
 	return p, nil
 }
 
-// fromRoot makes comma-separated file patterns in a folder relative to the repository's root.
+// fromRoot rewrites a folder's comma-separated file patterns relative to the repository's root.
 func fromRoot(folder, patterns string) string {
 	all := strings.Split(patterns, ",")
 	for i, pattern := range all {

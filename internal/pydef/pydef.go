@@ -13,6 +13,8 @@ var (
 	pythonDef    = regexp.MustCompile(`(?m)^\s*(?:async\s+)?def\s+[^(\s]+\s*\(`)
 	pythonReturn = regexp.MustCompile(`^\s*->([^:]+):`)
 	typeName     = regexp.MustCompile(`(?:\w+\.)*([A-Za-z_]\w*)`)
+	converts     = regexp.MustCompile(`\bconvert\s*=\s*True\b`)
+	dataFrame    = regexp.MustCompile(`(?:^|[^\w.])(?:pd\.|pandas\.)?DataFrame\b`)
 	// basicTypes are the names in Python annotations whose values need no conversion.
 	basicTypes = strings.Fields("None Any object bool int float str list List Sequence Iterable Iterator AsyncIterator dict Dict Mapping Optional Union bytes Blob File Directory")
 )
@@ -26,15 +28,35 @@ func Converted(f *messages.Function) (parameters []string, result bool) {
 	}
 	declarations, rest := splitParameters(f.Source[at[1]:])
 	for _, declaration := range declarations {
-		declaration, _, _ = strings.Cut(declaration, "=")
-		name, annotation, _ := strings.Cut(declaration, ":")
-		name = strings.Trim(name, "* \t\r\n")
+		name, annotation := parameter(declaration)
 		if !isBasic(annotation) && slices.ContainsFunc(f.Parameters, func(p *messages.Parameter) bool { return p.Name == name }) {
 			parameters = append(parameters, name)
 		}
 	}
 	returns := pythonReturn.FindStringSubmatch(rest)
 	return parameters, returns != nil && !isBasic(returns[1])
+}
+
+// Tables returns the parameters that a function with convert=True converts to pandas DataFrames.
+func Tables(source string) (parameters []string) {
+	at := pythonDef.FindStringIndex(source)
+	if at == nil || !converts.MatchString(source[:at[0]]) {
+		return nil
+	}
+	declarations, _ := splitParameters(source[at[1]:])
+	for _, declaration := range declarations {
+		if name, annotation := parameter(declaration); dataFrame.MatchString(annotation) {
+			parameters = append(parameters, name)
+		}
+	}
+	return parameters
+}
+
+// parameter returns the name and the annotation in a parameter's declaration.
+func parameter(declaration string) (name, annotation string) {
+	declaration, _, _ = strings.Cut(declaration, "=")
+	name, annotation, _ = strings.Cut(declaration, ":")
+	return strings.Trim(name, "* \t\r\n"), annotation
 }
 
 // splitParameters splits the text after a parameter list's opening parenthesis. It also returns what follows the list.

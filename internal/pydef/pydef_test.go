@@ -20,3 +20,16 @@ func TestConvertedFindsAnnotationsThatAreNotJSON(t *testing.T) {
 		}
 	}
 }
+
+func TestTablesFindsConvertedDataFrames(t *testing.T) {
+	for source, want := range map[string]string{
+		"@task(convert=True)\ndef f(a: pd.DataFrame, b, *, c: 'DataFrame | None' = None):":    "[a c]",
+		"@task(\n  convert = True,\n)\nasync def f(a: dict[str, pandas.DataFrame]):":          "[a]",
+		"@task(convert=True)\ndef f(a: pl.DataFrame, b: MyDataFrame, c=pd.DataFrame()): pass": "[]",
+		"@task\ndef f(a: pd.DataFrame, convert=True):":                                        "[]",
+	} {
+		if got := fmt.Sprint(Tables(source)); got != want {
+			t.Errorf("%q: got %s, want %s", source, got, want)
+		}
+	}
+}

@@ -41,8 +41,12 @@ type SocketCall struct {
 // selector returns a function that reports whether a sink receives a completed call.
 func selector(s *messages.Sink) func(*messages.Call) bool {
 	socket := sinkurl.SocketOf(s.GetTo())
+	receives := func(state messages.CallState) bool {
+		return len(s.GetStates()) == 0 || slices.ContainsFunc(s.States, func(name string) bool { return strings.EqualFold(name, state.String()) })
+	}
+	failureHook := !receives(messages.CallState_FINISHED)
 	return func(c *messages.Call) bool {
-		if len(s.GetStates()) > 0 && !slices.ContainsFunc(s.States, func(state string) bool { return strings.EqualFold(state, c.State.String()) }) {
+		if !receives(c.State) || failureHook && c.IsDraft() {
 			return false
 		}
 		if socket == "" {

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -205,4 +206,13 @@ func TestSlowSinkStopsBeforeItsDeadline(t *testing.T) {
 			t.Errorf("got %#v, want three stored calls and no failure", err)
 		}
 	})
+}
+
+func TestOnlyAFailureHookSkipsDrafts(t *testing.T) {
+	draft := &messages.Call{State: messages.CallState_FAILED, Tags: []string{messages.DraftTag}}
+	for states, want := range map[string]bool{"": true, "finished failed": true, "failed expired": false} {
+		if got := selector(&messages.Sink{States: strings.Fields(states)})(draft); got != want {
+			t.Errorf("a sink with the states %q receives a failed draft: %t, want %t", states, got, want)
+		}
+	}
 }

@@ -15,7 +15,7 @@ const ownProgram = "/proc/self/exe"
 
 // inspectBuiltin returns the contract version and the functions of a built-in source.
 func (s *Source) inspectBuiltin(ctx context.Context, p *messages.Processor, name string) (string, []*messages.Function, error) {
-	const op = "use built-in source"
+	const op = "use built-in module"
 	functions := catalog.Functions(name)
 	switch {
 	case functions == nil:

@@ -35,6 +35,7 @@ type module struct {
 	language string            // messages.Python, NodeJS or Shell
 	programs map[string]string // executables by the function that each is; nil: the module is a file
 	table    *messages.Project // nil if the module's project has no table
+	pure     map[string]bool   // if it is not nil, it collects the functions that are declared pure
 }
 
 // byFile is the file to load when the dotted name does not lead to it.
@@ -207,7 +208,8 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 		Functions []struct {
 			Name, Doc, Source string
 			Kind              string
-			Hook              bool   // @on_start or @around_call
+			Hook              bool // @on_start or @around_call
+			Pure              bool
 			Mistyped          string // describes a parameter whose declared type JSON cannot represent
 			Webhook           *messages.Webhook
 			Settings          []struct {
@@ -231,6 +233,9 @@ func parsedFunctions(m module, read func() ([]byte, error)) (functions []*messag
 		}
 		if f.Mistyped != "" && m.table.GetEdition() >= 2 {
 			return nil, "", messages.Errorf(messages.Invalid, "read module", m.name, "%s, %s", m.file, f.Mistyped)
+		}
+		if m.pure != nil {
+			m.pure[f.Name] = f.Pure
 		}
 		function := &messages.Function{Name: f.Name, Doc: f.Doc, Source: f.Source, Kind: kindOf(f.Kind), Webhook: f.Webhook}
 		for _, s := range f.Settings {

@@ -75,7 +75,7 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 	}
 	manifest := &messages.Manifest{}
 	for _, name := range slices.Sorted(maps.Keys(e.Programs)) {
-		m := module{name: name, file: e.Programs[name], table: c.module.table}
+		m := module{name: name, file: e.Programs[name], table: c.module.table, pure: map[string]bool{}}
 		text, err := os.ReadFile(filepath.Join(c.dir, filepath.FromSlash(m.file)))
 		if err != nil {
 			return messages.Errorf(messages.Unavailable, "read module", name, "%v", err)
@@ -92,6 +92,9 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 			return err
 		}
 		for _, f := range functions {
+			if c.module.pure != nil {
+				c.module.pure[name+"."+f.Name] = m.pure[f.Name]
+			}
 			f.Name = name + "." + f.Name
 			if e.Edition == 0 && (f.Kind.Durable() || f.Kind.Method()) {
 				manifest.Warnings = append(manifest.Warnings, f.Name+` is not served: to serve actors and durable functions, add the key "elasticcode" to package.json`)

@@ -25,6 +25,7 @@ func TestNodeJSReaderFindsKindsAndSettings(t *testing.T) {
 		{"\n/** @durable */ export function f() {}", "line 2: f is durable, so it must be async"},
 		{"/** @durable */ export async function* f() {}", "line 1: f is durable, so it cannot be a generator"},
 		{"export function pay() {}\n/** @durable */ export async function f() {\nawait pay() }", "line 3: f is durable, and calls pay directly"},
+		{"export function pay() {}\n/** @durable */ export async function f() { await step('pay', () => pay()) }", `pay() plain ""; f() durable ""`},
 		{"/** @actor */ export class A {\n*f() {} }", "line 2: A.f is a method of an actor, so it cannot be a generator"},
 		{"/** @actor */ export class A {\n/** @durable @readonly */ async f() {} }", "line 2: A.f cannot be both"},
 		{"/** @actor */ export class A {\nf(actor_id) {} }", "line 2: A.f cannot have a parameter named actor_id"},

@@ -258,7 +258,7 @@ func TestBuildEndsWithItsContext(t *testing.T) {
 	select {
 	case err := <-done:
 		refused(t, err, messages.Unavailable, "canceled")
-	case <-time.After(10 * time.Second):
+	case <-time.After(time.Minute):
 		t.Fatal("the build goes on")
 	}
 }

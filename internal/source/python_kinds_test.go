@@ -25,6 +25,8 @@ func TestPythonReaderFindsKindsAndSettings(t *testing.T) {
 		{imports + "@durable\ndef f(): pass", "line 3: f is @durable, so it must be defined with async def"},
 		{imports + "@durable\nasync def f(): yield", "line 3: f cannot be a generator"},
 		{imports + "def pay(): pass\n@durable\nasync def f():\n  _help()\ndef _help():\n  pay()", "line 7: f is @durable and calls pay directly"},
+		{imports + "def pay(): pass\n@durable\nasync def f():\n  await step('pay', lambda: pay())", "pay() plain; f() durable"},
+		{imports + "def pay(): pass\n@durable\nasync def f():\n  await step('pay', pay())", "line 5: f is @durable and calls pay directly"},
 		{imports + "@readonly\ndef f(): pass", "line 3: f is @readonly, but is not an actor's method"},
 		{imports + "class A:\n  @durable\n  async def f(self): pass", "line 4: A.f is @durable, but its class is not an @actor"},
 		{imports + "@actor\nclass A:\n  def f(self): yield", "line 4: A.f cannot be a generator"},

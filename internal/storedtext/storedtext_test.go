@@ -44,7 +44,7 @@ var notStored = []string{"Errorf", "WithHint", "Fail", "panic", "invalid", "refu
 var storesRejections = regexp.MustCompile(`/model/(app|amount|create|delete|mailbox|names|queue|schedule|socket|tasks|update)\.go$`)
 
 // storedChecks lists the functions in other files whose rejections a caller can store.
-var storedChecks = []string{"CheckPresent", "lacking", "CheckSize", "neverFits", "mailboxFull", "StartChild", "unpacked", "CheckWebhook", "CheckKeySettings"}
+var storedChecks = []string{"CheckPresent", "lacking", "CheckSize", "neverFits", "mailboxFull", "StartChild", "unpacked", "CheckWebhook", "CheckKeySettings", "checkRestrictedName"}
 
 func TestStoredTextIsUnchanged(t *testing.T) {
 	found := map[string]bool{}

@@ -288,7 +288,7 @@ func TestLongLogKeepsItsEnd(t *testing.T) {
 	s := start(t, `
 import os, subprocess
 def work(n, how):
-    for i in range(n): print("row", i, "of a long job é")
+    for i in range(n): print(f"row {i} of a long job é")
     if how == "child": subprocess.run("seq 100000; echo LAST WORDS", shell=True)
     else: print("LAST WORDS")
     if how == "die": os._exit(1)
@@ -484,8 +484,8 @@ def ping(): return "pong"
 	if err := os.WriteFile(fifo, []byte("now\n"), 0); err != nil {
 		t.Fatal(err)
 	}
-	for limit := time.Now().Add(10 * time.Second); !s.printed.has("late"); runtime.Gosched() {
-		if time.Now().After(limit) {
+	for end := time.Now().Add(limit); !s.printed.has("late"); runtime.Gosched() {
+		if time.Now().After(end) {
 			t.Fatal("the program that was left behind printed nothing")
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 
+	"google.golang.org/protobuf/encoding/protojson"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -31,7 +33,12 @@ type changesFrame struct {
 		Since int64  `json:"since"`
 		Until int64  `json:"until"`
 		Line  string `json:"line"`
+
+		Question json.RawMessage `json:"question"`
+		Replies  bool            `json:"replies"`
 	} `json:"awaits"`
+	Items         []json.RawMessage `json:"items"`
+	Replies       []replyFrame      `json:"replies"`
 	Waits         []uint32          `json:"waits"`
 	More          bool              `json:"more"`
 	Line          string            `json:"line"`
@@ -53,11 +60,15 @@ type requestFrame struct {
 	Delay     int64             `json:"delay"`
 	NotBefore int64             `json:"not_before"`
 	Tags      []string          `json:"tags"`
+	Policy    json.RawMessage   `json:"policy"`
 	Of        uint32            `json:"of"`
 	Digest    string            `json:"digest"`
 	Ordinal   uint32            `json:"ordinal"`
 	Line      string            `json:"line"`
 	Awaited   bool              `json:"awaited"`
+	Event     string            `json:"event"`
+	Path      string            `json:"path"`
+	Refusal   *string           `json:"refusal"`
 }
 
 func decodeChanges(text []byte) (c *messages.Changes, err error) {
@@ -77,11 +88,17 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 		}
 		c.Requests = append(c.Requests, r)
 	}
+	for _, item := range f.Items {
+		c.Items = append(c.Items, item)
+	}
 	for _, r := range f.Reminders {
 		c.Reminders = append(c.Reminders, &messages.Reminder{Method: r.Method, After: r.After, Every: r.Every, Cancel: r.Cancel})
 	}
 	for _, a := range f.Awaits {
-		c.Awaits = append(c.Awaits, &messages.Awaited{Event: a.Event, Path: a.Line, Since: a.Since, Until: a.Until})
+		c.Awaits = append(c.Awaits, &messages.Awaited{Event: a.Event, Path: a.Line, Since: a.Since, Until: a.Until, Question: a.Question, Replies: a.Replies})
+	}
+	if c.Replies, err = decodeReplies(f.Replies); err != nil {
+		return nil, err
 	}
 	c.ContinueAsNew, err = decodeArguments(f.ContinueAsNew)
 	return c, err
@@ -99,13 +116,26 @@ func onlyState(text []byte) (state []byte, ok bool) {
 
 func (f *requestFrame) decode() (r *messages.Request, err error) {
 	r = &messages.Request{Number: f.Number, Target: f.Target, Ordinal: f.Ordinal, Line: f.Line, Awaited: f.Awaited, Of: f.Of,
-		Priority: f.Priority, Delay: f.Delay, NotBefore: f.NotBefore, Tags: f.Tags}
+		Priority: f.Priority, Delay: f.Delay, NotBefore: f.NotBefore, Tags: f.Tags, Event: f.Event, Path: f.Path, Refusal: f.Refusal}
 	switch f.Kind {
 	case "call":
 	case "workflow":
 		r.Kind, r.Workflow = messages.RequestKind_REQUEST_WORKFLOW, f.Tree
+	case "step":
+		if r.Kind = messages.RequestKind_REQUEST_STEP; len(f.Policy) > 0 {
+			r.Policy = new(messages.StepPolicy)
+			if err := protojson.Unmarshal(f.Policy, r.Policy); err != nil {
+				return nil, err
+			}
+		}
 	case "cancel":
 		r.Kind = messages.RequestKind_REQUEST_CANCEL
+	case "answer":
+		r.Kind = messages.RequestKind_REQUEST_ANSWER
+	case "ask":
+		r.Kind = messages.RequestKind_REQUEST_ASK
+	case "answer_socket":
+		r.Kind = messages.RequestKind_REQUEST_ANSWER_SOCKET
 	default:
 		return nil, fmt.Errorf("internal error: the worker sent an unknown request kind %.40q", f.Kind)
 	}

@@ -107,7 +107,7 @@ def crash(): os.kill(os.getpid(), 9)
 def slow():
     try:
         print("begun", flush=True)
-        time.sleep(60)
+        time.sleep(3600)
     finally:
         print("cleaned up")
 `
@@ -153,7 +153,7 @@ def slow():
 		began := time.Now()
 		s.Kill()
 		expect[Exited](s)
-		if took := time.Since(began); took > limit/2 {
+		if took := time.Since(began); took > 10*time.Second {
 			t.Errorf("its end took %v", took)
 		}
 

@@ -23,10 +23,18 @@ func (w *Work) hasContext() bool {
 func appendContext(b []byte, w *Work) []byte {
 	b = appendString(append(b, `{"kind":`...), w.Kind.Word())
 	b = rawMember(b, "checkpoint", w.Checkpoint)
-	if w.Kind.Method() {
+	step := w.Turn.GetStep()
+	if step != nil {
+		b = appendString(append(member(b, "step"), `{"name":`...), step.Name)
+		b = stringMember(b, "parent", messages.CallIDFrom(step.Parent).String())
+		b = stringMember(b, "kind", step.Kind.Word())
+		b = append(intMember(b, "request", int64(step.Request)), '}')
+	}
+	if w.Kind.Method() || step.GetKind().Method() {
 		b = appendString(member(b, "actor_id"), w.ActorID)
 		b = rawMember(b, "state", w.State)
 		b = stringMember(b, "tag", w.StateTag)
+		b = boolMember(b, "immediate_answers", w.ImmediateAnswers)
 	}
 	if t := w.Turn; t != nil {
 		b = openTurn(member(b, "turn"), t.GetTurn())
@@ -54,6 +62,7 @@ func openTurn(b []byte, t *messages.Turn) []byte {
 func appendRecordedTurn(b []byte, t *messages.Turn) []byte {
 	b = intMember(openTurn(b, t), "deadline", t.Deadline)
 	b = boolMember(b, "more", t.More)
+	b = intMember(b, "attempt", int64(t.Attempt))
 	return append(listMember(b, "requests", t.Requests, appendRecordedRequest), '}')
 }
 
@@ -67,6 +76,7 @@ func appendInput(b []byte, in *messages.TurnInput) []byte {
 		b = stringMember(b, "state", in.State.String())
 	case messages.InputKind_INPUT_EVENT:
 		b = stringMember(b, "event", in.Event)
+		b = hexMember(b, "ask", in.Ask)
 	case messages.InputKind_INPUT_CANCEL:
 		b = stringMember(b, "reason", in.Reason)
 	}
@@ -82,6 +92,7 @@ func appendRecordedRequest(b []byte, r *messages.Request) []byte {
 	b = appendString(append(b, `{"kind":`...), requestKinds[r.Kind])
 	b = intMember(b, "number", int64(r.Number))
 	b = stringMember(b, "target", r.Target)
+	b = stringMember(b, "event", r.Event)
 	b = hexMember(b, "digest", r.Digest)
 	b = intMember(b, "ordinal", int64(r.Ordinal))
 	return append(stringMember(b, "line", r.Line), '}')

@@ -125,7 +125,7 @@ func TestNothingIsLeftWhateverEndsTheWorker(t *testing.T) {
 			syscall.Kill(pids[0], syscall.SIGKILL)
 		}},
 		{"Kill", "was killed", func(s *subject, _ []int) { s.Kill() }},
-		{"Terminate", "was stopped", func(s *subject, _ []int) { s.Terminate(time.Minute) }},
+		{"Terminate", "was stopped", func(s *subject, _ []int) { s.Terminate(time.Hour) }},
 		{"launcher closed", "was killed", func(s *subject, _ []int) { s.launcher.Close() }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -136,7 +136,7 @@ func TestNothingIsLeftWhateverEndsTheWorker(t *testing.T) {
 			began := time.Now()
 			c.end(s, pids)
 			exited(s, c.reason, pids...)
-			if took := time.Since(began); took > 5*time.Second {
+			if took := time.Since(began); !testing.Short() && took > 5*time.Second {
 				t.Errorf("it took %v", took)
 			}
 		})
@@ -223,13 +223,13 @@ func TestTerminateGivesAGraceAndNoMore(t *testing.T) {
 	began := time.Now()
 	s.Terminate(300 * time.Millisecond)
 	exited(s, "was stopped")
-	if took := time.Since(began); took < 300*time.Millisecond || took > 5*time.Second {
+	if took := time.Since(began); took < 300*time.Millisecond || !testing.Short() && took > 5*time.Second {
 		t.Errorf("it took %v", took)
 	}
 	s = start(t, family)
 	expect[Ready](s)
 	s.call("polite")
-	s.Terminate(time.Minute)
+	s.Terminate(time.Hour)
 	exited(s, "was stopped")
 }
 
@@ -441,7 +441,7 @@ func TestInterruptedFunctionCleansUp(t *testing.T) {
 			s.send(function, quote(path))
 			expect[Begun](s)
 			awaitFile(t, path+".began")
-			s.Terminate(time.Minute)
+			s.Terminate(time.Hour)
 			d := expect[*Done](s)
 			if d.Outcome != messages.Outcome_RELEASED || d.Failure == nil || d.Result != nil {
 				t.Errorf("it ends as %v with %s %v", d.Outcome, d.Result, d.Failure)

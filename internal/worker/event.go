@@ -22,6 +22,8 @@ type Work struct {
 	Checkpoint []byte              // the last checkpoint as JSON, or empty
 	Turn       *messages.TurnStart // of a durable call, without references to large values
 
+	ImmediateAnswers bool // of a method: the network cannot commit its answers yet, so it sends them itself
+
 	Blobs  Blobs                // if nil, the call cannot create blobs
 	Inputs []messages.Reference // the blobs that the worker gets as files; they must be pinned in the store
 

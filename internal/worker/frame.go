@@ -97,6 +97,8 @@ type hello struct {
 	Functions map[string]signature `json:"functions,omitempty"` // for Node.js, whose functions do not tell their parameters
 	Shell     string               `json:"shell,omitempty"`     // runs the functions of a script
 	Programs  map[string]string    `json:"programs,omitempty"`  // absolute paths of those that are functions
+
+	Local *localOptions `json:"local,omitempty"` // set on the user's machine
 }
 
 // signature is what of a function's parameters matters for who calls it.

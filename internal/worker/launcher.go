@@ -26,7 +26,7 @@ import (
 
 // runners are the programs that interpreters run, one for each language, and what they are made of.
 //
-//go:embed python/runner.py python/flow_runner/*.py nodejs/*.cjs
+//go:embed python/*.py python/flow_runner/*.py nodejs/*.cjs
 var runners embed.FS
 
 // Limits bound what one call may give back. A zero field has its default.

@@ -177,7 +177,7 @@ exports.wait = async () => { const { signal } = elasticcode.thisCall(); await nu
 	s.send("wait")
 	expect[Begun](s)
 	s.printsSomething()
-	s.Terminate(time.Minute)
+	s.Terminate(time.Hour)
 	if d := expect[*Done](s); d.Outcome != messages.Outcome_RELEASED || string(d.Log) != "begun\ncleaned up\n" {
 		t.Errorf("it ended as %v with %q, %v", d.Outcome, d.Log, d.Failure)
 	}

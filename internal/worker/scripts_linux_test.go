@@ -170,7 +170,7 @@ func TestShellCleansUp(t *testing.T) {
 	s.send("wait_long")
 	expect[Begun](s)
 	s.printsSomething()
-	s.Terminate(time.Minute)
+	s.Terminate(time.Hour)
 	if d := expect[*Done](s); d.Outcome != messages.Outcome_RELEASED || !strings.HasSuffix(string(d.Log), "cleaned up\n") || d.Failure.GetTraceback() != "" {
 		t.Errorf("it ended as %v with %q, %v", d.Outcome, d.Log, d.Failure)
 	}

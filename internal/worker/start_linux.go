@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -155,9 +154,6 @@ func (p *Process) spawn(ctx context.Context, env messages.Environment) (report *
 	return report, err
 }
 
-// fixedHashes disables Python's hash randomization.
-const fixedHashes = "PYTHONHASHSEED=0"
-
 func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, err error) {
 	path := p.launcher.config.Watchdog
 	// Its own name keeps it alive when someone ends all processes called node.
@@ -287,48 +283,10 @@ const devMarker = ".flow-dev"
 
 // greets says what the worker is to import.
 func (p *Process) greets(env messages.Environment) hello {
-	h := hello{Paths: env.Paths, Module: env.Module, MaxLog: p.limits.Log - p.limits.Log/shareOfOthers, MaxResult: p.limits.Result, MaxTraceback: p.limits.Traceback,
+	h := hello{MaxLog: p.limits.Log - p.limits.Log/shareOfOthers, MaxResult: p.limits.Result, MaxTraceback: p.limits.Traceback,
 		Together: p.together, LogMarks: env.LogMarks, Restricted: env.Restricted, Blobs: p.inputs.dir}
 	if _, err := os.Stat(filepath.Join(env.Dir, devMarker)); err == nil {
 		h.Checked = true
 	}
-	if h.Paths == nil {
-		h.Paths = []string{}
-	}
-	if env.ModulePath != "" {
-		h.File = filepath.Join(env.Dir, env.ModulePath)
-	}
-	for _, o := range env.Overrides {
-		h.Overrides = append(h.Overrides, override{o.GetFunction(), o.GetCode()})
-	}
-	for _, f := range env.Functions {
-		if h.Functions == nil {
-			h.Functions = map[string]signature{}
-		}
-		h.Functions[f.GetName()] = signatureOf(f)
-	}
-	h.App, h.AppOptions, h.AppPrefix, h.Manifest = env.App, env.AppOptions, env.AppPrefix, env.Manifest
-	if env.App == "" { // the node merges what the worker reports into the parser's manifest
-		h.Manifest, h.Describe = "", env.Manifest != ""
-	}
-	h.Shell, h.Variables = env.Shell, map[string]string{}
-	for _, text := range env.Env {
-		variable, value, _ := strings.Cut(text, "=")
-		h.Variables[variable] = value
-	}
-	maps.Copy(h.Variables, env.Variables)
-	maps.Copy(h.Variables, env.UnitVariables)
-	if env.Edition > 0 {
-		h.Root, h.Variables["FLOW_PROJECT"] = filepath.Join(env.Dir, env.Root), "1"
-	}
-	if env.Edition > 1 {
-		h.Variables["FLOW_EDITION"] = fmt.Sprint(env.Edition)
-	}
-	for name, program := range env.Programs {
-		if h.Programs == nil {
-			h.Programs = map[string]string{}
-		}
-		h.Programs[name] = filepath.Join(env.Dir, program)
-	}
-	return h
+	return h.withCode(env)
 }

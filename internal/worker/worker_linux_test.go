@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 }
 
 // limit is how long the tests wait for what must come.
-const limit = 20 * time.Second
+const limit = 3 * time.Minute
 
 func python(t testing.TB) string {
 	t.Helper()

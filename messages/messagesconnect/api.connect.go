@@ -39,6 +39,8 @@ const (
 	ActorsName = "flow.v1.Actors"
 	// JournalsName is the fully-qualified name of the Journals service.
 	JournalsName = "flow.v1.Journals"
+	// RecordingsName is the fully-qualified name of the Recordings service.
+	RecordingsName = "flow.v1.Recordings"
 	// GeneratorsName is the fully-qualified name of the Generators service.
 	GeneratorsName = "flow.v1.Generators"
 	// MetricsName is the fully-qualified name of the Metrics service.
@@ -129,6 +131,15 @@ const (
 	ObjectsInspectProcedure = "/flow.v1.Objects/Inspect"
 	// ObjectsListSchedulesProcedure is the fully-qualified name of the Objects's ListSchedules RPC.
 	ObjectsListSchedulesProcedure = "/flow.v1.Objects/ListSchedules"
+	// ObjectsSetScheduleProcedure is the fully-qualified name of the Objects's SetSchedule RPC.
+	ObjectsSetScheduleProcedure = "/flow.v1.Objects/SetSchedule"
+	// ObjectsPauseScheduleProcedure is the fully-qualified name of the Objects's PauseSchedule RPC.
+	ObjectsPauseScheduleProcedure = "/flow.v1.Objects/PauseSchedule"
+	// ObjectsDeleteScheduleProcedure is the fully-qualified name of the Objects's DeleteSchedule RPC.
+	ObjectsDeleteScheduleProcedure = "/flow.v1.Objects/DeleteSchedule"
+	// ObjectsBackfillScheduleProcedure is the fully-qualified name of the Objects's BackfillSchedule
+	// RPC.
+	ObjectsBackfillScheduleProcedure = "/flow.v1.Objects/BackfillSchedule"
 	// ObjectsTopologyProcedure is the fully-qualified name of the Objects's Topology RPC.
 	ObjectsTopologyProcedure = "/flow.v1.Objects/Topology"
 	// ObjectsGetNetworkProcedure is the fully-qualified name of the Objects's GetNetwork RPC.
@@ -204,6 +215,10 @@ const (
 	WorkflowsResumeProcedure = "/flow.v1.Workflows/Resume"
 	// WorkflowsAnswerProcedure is the fully-qualified name of the Workflows's Answer RPC.
 	WorkflowsAnswerProcedure = "/flow.v1.Workflows/Answer"
+	// WorkflowsAskProcedure is the fully-qualified name of the Workflows's Ask RPC.
+	WorkflowsAskProcedure = "/flow.v1.Workflows/Ask"
+	// WorkflowsAnswerSocketProcedure is the fully-qualified name of the Workflows's AnswerSocket RPC.
+	WorkflowsAnswerSocketProcedure = "/flow.v1.Workflows/AnswerSocket"
 	// WorkflowsGetQuestionProcedure is the fully-qualified name of the Workflows's GetQuestion RPC.
 	WorkflowsGetQuestionProcedure = "/flow.v1.Workflows/GetQuestion"
 	// WorkflowsGetProcedure is the fully-qualified name of the Workflows's Get RPC.
@@ -232,6 +247,10 @@ const (
 	JournalsGetProcedure = "/flow.v1.Journals/Get"
 	// JournalsUpgradeProcedure is the fully-qualified name of the Journals's Upgrade RPC.
 	JournalsUpgradeProcedure = "/flow.v1.Journals/Upgrade"
+	// RecordingsGetProcedure is the fully-qualified name of the Recordings's Get RPC.
+	RecordingsGetProcedure = "/flow.v1.Recordings/Get"
+	// RecordingsGetProcessorProcedure is the fully-qualified name of the Recordings's GetProcessor RPC.
+	RecordingsGetProcessorProcedure = "/flow.v1.Recordings/GetProcessor"
 	// GeneratorsItemsProcedure is the fully-qualified name of the Generators's Items RPC.
 	GeneratorsItemsProcedure = "/flow.v1.Generators/Items"
 	// MetricsQueryProcedure is the fully-qualified name of the Metrics's Query RPC.
@@ -1095,6 +1114,15 @@ type ObjectsClient interface {
 	Inspect(context.Context, *connect.Request[messages.InspectRequest]) (*connect.Response[messages.InspectResponse], error)
 	// Lists the schedules of sockets and their next ticks (scheduled times).
 	ListSchedules(context.Context, *connect.Request[messages.ListSchedulesRequest]) (*connect.Response[messages.ListSchedulesResponse], error)
+	// Creates or replaces a named schedule of a socket. Repeating the request changes nothing.
+	SetSchedule(context.Context, *connect.Request[messages.SetScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
+	// Pauses or resumes a named schedule.
+	PauseSchedule(context.Context, *connect.Request[messages.PauseScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
+	// Deletes a named schedule, and returns its last state.
+	DeleteSchedule(context.Context, *connect.Request[messages.DeleteScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
+	// Creates the calls of a schedule's past ticks, oldest first. It skips ticks whose calls the
+	// network still remembers.
+	BackfillSchedule(context.Context, *connect.Request[messages.BackfillScheduleRequest]) (*connect.Response[messages.BackfillScheduleResponse], error)
 	// Returns part of the data-flow graph: sockets, the plugs between them, and the reasons why calls
 	// are waiting.
 	Topology(context.Context, *connect.Request[messages.TopologyRequest]) (*connect.Response[messages.TopologyResponse], error)
@@ -1196,6 +1224,30 @@ func NewObjectsClient(httpClient connect.HTTPClient, baseURL string, opts ...con
 			connect.WithSchema(objectsMethods.ByName("ListSchedules")),
 			connect.WithClientOptions(opts...),
 		),
+		setSchedule: connect.NewClient[messages.SetScheduleRequest, messages.ScheduleInfo](
+			httpClient,
+			baseURL+ObjectsSetScheduleProcedure,
+			connect.WithSchema(objectsMethods.ByName("SetSchedule")),
+			connect.WithClientOptions(opts...),
+		),
+		pauseSchedule: connect.NewClient[messages.PauseScheduleRequest, messages.ScheduleInfo](
+			httpClient,
+			baseURL+ObjectsPauseScheduleProcedure,
+			connect.WithSchema(objectsMethods.ByName("PauseSchedule")),
+			connect.WithClientOptions(opts...),
+		),
+		deleteSchedule: connect.NewClient[messages.DeleteScheduleRequest, messages.ScheduleInfo](
+			httpClient,
+			baseURL+ObjectsDeleteScheduleProcedure,
+			connect.WithSchema(objectsMethods.ByName("DeleteSchedule")),
+			connect.WithClientOptions(opts...),
+		),
+		backfillSchedule: connect.NewClient[messages.BackfillScheduleRequest, messages.BackfillScheduleResponse](
+			httpClient,
+			baseURL+ObjectsBackfillScheduleProcedure,
+			connect.WithSchema(objectsMethods.ByName("BackfillSchedule")),
+			connect.WithClientOptions(opts...),
+		),
 		topology: connect.NewClient[messages.TopologyRequest, messages.TopologyResponse](
 			httpClient,
 			baseURL+ObjectsTopologyProcedure,
@@ -1294,6 +1346,10 @@ type objectsClient struct {
 	control          *connect.Client[messages.ControlRequest, messages.ObjectResponse]
 	inspect          *connect.Client[messages.InspectRequest, messages.InspectResponse]
 	listSchedules    *connect.Client[messages.ListSchedulesRequest, messages.ListSchedulesResponse]
+	setSchedule      *connect.Client[messages.SetScheduleRequest, messages.ScheduleInfo]
+	pauseSchedule    *connect.Client[messages.PauseScheduleRequest, messages.ScheduleInfo]
+	deleteSchedule   *connect.Client[messages.DeleteScheduleRequest, messages.ScheduleInfo]
+	backfillSchedule *connect.Client[messages.BackfillScheduleRequest, messages.BackfillScheduleResponse]
 	topology         *connect.Client[messages.TopologyRequest, messages.TopologyResponse]
 	getNetwork       *connect.Client[messages.GetNetworkRequest, messages.NetworkInfo]
 	listSlots        *connect.Client[messages.ListSlotsRequest, messages.ListSlotsResponse]
@@ -1353,6 +1409,26 @@ func (c *objectsClient) Inspect(ctx context.Context, req *connect.Request[messag
 // ListSchedules calls flow.v1.Objects.ListSchedules.
 func (c *objectsClient) ListSchedules(ctx context.Context, req *connect.Request[messages.ListSchedulesRequest]) (*connect.Response[messages.ListSchedulesResponse], error) {
 	return c.listSchedules.CallUnary(ctx, req)
+}
+
+// SetSchedule calls flow.v1.Objects.SetSchedule.
+func (c *objectsClient) SetSchedule(ctx context.Context, req *connect.Request[messages.SetScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	return c.setSchedule.CallUnary(ctx, req)
+}
+
+// PauseSchedule calls flow.v1.Objects.PauseSchedule.
+func (c *objectsClient) PauseSchedule(ctx context.Context, req *connect.Request[messages.PauseScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	return c.pauseSchedule.CallUnary(ctx, req)
+}
+
+// DeleteSchedule calls flow.v1.Objects.DeleteSchedule.
+func (c *objectsClient) DeleteSchedule(ctx context.Context, req *connect.Request[messages.DeleteScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	return c.deleteSchedule.CallUnary(ctx, req)
+}
+
+// BackfillSchedule calls flow.v1.Objects.BackfillSchedule.
+func (c *objectsClient) BackfillSchedule(ctx context.Context, req *connect.Request[messages.BackfillScheduleRequest]) (*connect.Response[messages.BackfillScheduleResponse], error) {
+	return c.backfillSchedule.CallUnary(ctx, req)
 }
 
 // Topology calls flow.v1.Objects.Topology.
@@ -1446,6 +1522,15 @@ type ObjectsHandler interface {
 	Inspect(context.Context, *connect.Request[messages.InspectRequest]) (*connect.Response[messages.InspectResponse], error)
 	// Lists the schedules of sockets and their next ticks (scheduled times).
 	ListSchedules(context.Context, *connect.Request[messages.ListSchedulesRequest]) (*connect.Response[messages.ListSchedulesResponse], error)
+	// Creates or replaces a named schedule of a socket. Repeating the request changes nothing.
+	SetSchedule(context.Context, *connect.Request[messages.SetScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
+	// Pauses or resumes a named schedule.
+	PauseSchedule(context.Context, *connect.Request[messages.PauseScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
+	// Deletes a named schedule, and returns its last state.
+	DeleteSchedule(context.Context, *connect.Request[messages.DeleteScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error)
+	// Creates the calls of a schedule's past ticks, oldest first. It skips ticks whose calls the
+	// network still remembers.
+	BackfillSchedule(context.Context, *connect.Request[messages.BackfillScheduleRequest]) (*connect.Response[messages.BackfillScheduleResponse], error)
 	// Returns part of the data-flow graph: sockets, the plugs between them, and the reasons why calls
 	// are waiting.
 	Topology(context.Context, *connect.Request[messages.TopologyRequest]) (*connect.Response[messages.TopologyResponse], error)
@@ -1541,6 +1626,30 @@ func NewObjectsHandler(svc ObjectsHandler, opts ...connect.HandlerOption) (strin
 		ObjectsListSchedulesProcedure,
 		svc.ListSchedules,
 		connect.WithSchema(objectsMethods.ByName("ListSchedules")),
+		connect.WithHandlerOptions(opts...),
+	)
+	objectsSetScheduleHandler := connect.NewUnaryHandler(
+		ObjectsSetScheduleProcedure,
+		svc.SetSchedule,
+		connect.WithSchema(objectsMethods.ByName("SetSchedule")),
+		connect.WithHandlerOptions(opts...),
+	)
+	objectsPauseScheduleHandler := connect.NewUnaryHandler(
+		ObjectsPauseScheduleProcedure,
+		svc.PauseSchedule,
+		connect.WithSchema(objectsMethods.ByName("PauseSchedule")),
+		connect.WithHandlerOptions(opts...),
+	)
+	objectsDeleteScheduleHandler := connect.NewUnaryHandler(
+		ObjectsDeleteScheduleProcedure,
+		svc.DeleteSchedule,
+		connect.WithSchema(objectsMethods.ByName("DeleteSchedule")),
+		connect.WithHandlerOptions(opts...),
+	)
+	objectsBackfillScheduleHandler := connect.NewUnaryHandler(
+		ObjectsBackfillScheduleProcedure,
+		svc.BackfillSchedule,
+		connect.WithSchema(objectsMethods.ByName("BackfillSchedule")),
 		connect.WithHandlerOptions(opts...),
 	)
 	objectsTopologyHandler := connect.NewUnaryHandler(
@@ -1647,6 +1756,14 @@ func NewObjectsHandler(svc ObjectsHandler, opts ...connect.HandlerOption) (strin
 			objectsInspectHandler.ServeHTTP(w, r)
 		case ObjectsListSchedulesProcedure:
 			objectsListSchedulesHandler.ServeHTTP(w, r)
+		case ObjectsSetScheduleProcedure:
+			objectsSetScheduleHandler.ServeHTTP(w, r)
+		case ObjectsPauseScheduleProcedure:
+			objectsPauseScheduleHandler.ServeHTTP(w, r)
+		case ObjectsDeleteScheduleProcedure:
+			objectsDeleteScheduleHandler.ServeHTTP(w, r)
+		case ObjectsBackfillScheduleProcedure:
+			objectsBackfillScheduleHandler.ServeHTTP(w, r)
 		case ObjectsTopologyProcedure:
 			objectsTopologyHandler.ServeHTTP(w, r)
 		case ObjectsGetNetworkProcedure:
@@ -1718,6 +1835,22 @@ func (UnimplementedObjectsHandler) Inspect(context.Context, *connect.Request[mes
 
 func (UnimplementedObjectsHandler) ListSchedules(context.Context, *connect.Request[messages.ListSchedulesRequest]) (*connect.Response[messages.ListSchedulesResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.ListSchedules is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) SetSchedule(context.Context, *connect.Request[messages.SetScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.SetSchedule is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) PauseSchedule(context.Context, *connect.Request[messages.PauseScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.PauseSchedule is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) DeleteSchedule(context.Context, *connect.Request[messages.DeleteScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.DeleteSchedule is not implemented"))
+}
+
+func (UnimplementedObjectsHandler) BackfillSchedule(context.Context, *connect.Request[messages.BackfillScheduleRequest]) (*connect.Response[messages.BackfillScheduleResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Objects.BackfillSchedule is not implemented"))
 }
 
 func (UnimplementedObjectsHandler) Topology(context.Context, *connect.Request[messages.TopologyRequest]) (*connect.Response[messages.TopologyResponse], error) {
@@ -2391,6 +2524,12 @@ type WorkflowsClient interface {
 	Resume(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
 	// Answers or refuses an event that a workflow is waiting for.
 	Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error)
+	// Answers an event of a durable call, and creates an ask. An ask is a call whose result is the
+	// function's reply. Wait for it with Tasks/Result.
+	Ask(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.SubmitResponse], error)
+	// Answers an event of every unfinished call of a durable function that has all the given tags.
+	// A call that is not waiting yet keeps the answer. Calls that are accepted later get nothing.
+	AnswerSocket(context.Context, *connect.Request[messages.AnswerSocketRequest]) (*connect.Response[messages.AnswerSocketResponse], error)
 	// Returns the input of an event that a workflow is waiting for. Identify the event as you would
 	// for Answer.
 	GetQuestion(context.Context, *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error)
@@ -2444,6 +2583,18 @@ func NewWorkflowsClient(httpClient connect.HTTPClient, baseURL string, opts ...c
 			connect.WithSchema(workflowsMethods.ByName("Answer")),
 			connect.WithClientOptions(opts...),
 		),
+		ask: connect.NewClient[messages.AnswerRequest, messages.SubmitResponse](
+			httpClient,
+			baseURL+WorkflowsAskProcedure,
+			connect.WithSchema(workflowsMethods.ByName("Ask")),
+			connect.WithClientOptions(opts...),
+		),
+		answerSocket: connect.NewClient[messages.AnswerSocketRequest, messages.AnswerSocketResponse](
+			httpClient,
+			baseURL+WorkflowsAnswerSocketProcedure,
+			connect.WithSchema(workflowsMethods.ByName("AnswerSocket")),
+			connect.WithClientOptions(opts...),
+		),
 		getQuestion: connect.NewClient[messages.QuestionRequest, messages.Question](
 			httpClient,
 			baseURL+WorkflowsGetQuestionProcedure,
@@ -2485,16 +2636,18 @@ func NewWorkflowsClient(httpClient connect.HTTPClient, baseURL string, opts ...c
 
 // workflowsClient implements WorkflowsClient.
 type workflowsClient struct {
-	rerun       *connect.Client[messages.RerunRequest, messages.SubmitResponse]
-	pause       *connect.Client[messages.SteerRequest, messages.CallInfo]
-	resume      *connect.Client[messages.SteerRequest, messages.CallInfo]
-	answer      *connect.Client[messages.AnswerRequest, messages.CallInfo]
-	getQuestion *connect.Client[messages.QuestionRequest, messages.Question]
-	get         *connect.Client[messages.GetWorkflowRequest, messages.WorkflowInfo]
-	check       *connect.Client[messages.RunRequest, messages.WorkflowInfo]
-	members     *connect.Client[messages.MembersRequest, messages.MembersResponse]
-	evaluate    *connect.Client[messages.EvaluateRequest, messages.EvaluateResponse]
-	convert     *connect.Client[messages.ConvertRequest, messages.ConvertResponse]
+	rerun        *connect.Client[messages.RerunRequest, messages.SubmitResponse]
+	pause        *connect.Client[messages.SteerRequest, messages.CallInfo]
+	resume       *connect.Client[messages.SteerRequest, messages.CallInfo]
+	answer       *connect.Client[messages.AnswerRequest, messages.CallInfo]
+	ask          *connect.Client[messages.AnswerRequest, messages.SubmitResponse]
+	answerSocket *connect.Client[messages.AnswerSocketRequest, messages.AnswerSocketResponse]
+	getQuestion  *connect.Client[messages.QuestionRequest, messages.Question]
+	get          *connect.Client[messages.GetWorkflowRequest, messages.WorkflowInfo]
+	check        *connect.Client[messages.RunRequest, messages.WorkflowInfo]
+	members      *connect.Client[messages.MembersRequest, messages.MembersResponse]
+	evaluate     *connect.Client[messages.EvaluateRequest, messages.EvaluateResponse]
+	convert      *connect.Client[messages.ConvertRequest, messages.ConvertResponse]
 }
 
 // Rerun calls flow.v1.Workflows.Rerun.
@@ -2515,6 +2668,16 @@ func (c *workflowsClient) Resume(ctx context.Context, req *connect.Request[messa
 // Answer calls flow.v1.Workflows.Answer.
 func (c *workflowsClient) Answer(ctx context.Context, req *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
 	return c.answer.CallUnary(ctx, req)
+}
+
+// Ask calls flow.v1.Workflows.Ask.
+func (c *workflowsClient) Ask(ctx context.Context, req *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.SubmitResponse], error) {
+	return c.ask.CallUnary(ctx, req)
+}
+
+// AnswerSocket calls flow.v1.Workflows.AnswerSocket.
+func (c *workflowsClient) AnswerSocket(ctx context.Context, req *connect.Request[messages.AnswerSocketRequest]) (*connect.Response[messages.AnswerSocketResponse], error) {
+	return c.answerSocket.CallUnary(ctx, req)
 }
 
 // GetQuestion calls flow.v1.Workflows.GetQuestion.
@@ -2560,6 +2723,12 @@ type WorkflowsHandler interface {
 	Resume(context.Context, *connect.Request[messages.SteerRequest]) (*connect.Response[messages.CallInfo], error)
 	// Answers or refuses an event that a workflow is waiting for.
 	Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error)
+	// Answers an event of a durable call, and creates an ask. An ask is a call whose result is the
+	// function's reply. Wait for it with Tasks/Result.
+	Ask(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.SubmitResponse], error)
+	// Answers an event of every unfinished call of a durable function that has all the given tags.
+	// A call that is not waiting yet keeps the answer. Calls that are accepted later get nothing.
+	AnswerSocket(context.Context, *connect.Request[messages.AnswerSocketRequest]) (*connect.Response[messages.AnswerSocketResponse], error)
 	// Returns the input of an event that a workflow is waiting for. Identify the event as you would
 	// for Answer.
 	GetQuestion(context.Context, *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error)
@@ -2609,6 +2778,18 @@ func NewWorkflowsHandler(svc WorkflowsHandler, opts ...connect.HandlerOption) (s
 		connect.WithSchema(workflowsMethods.ByName("Answer")),
 		connect.WithHandlerOptions(opts...),
 	)
+	workflowsAskHandler := connect.NewUnaryHandler(
+		WorkflowsAskProcedure,
+		svc.Ask,
+		connect.WithSchema(workflowsMethods.ByName("Ask")),
+		connect.WithHandlerOptions(opts...),
+	)
+	workflowsAnswerSocketHandler := connect.NewUnaryHandler(
+		WorkflowsAnswerSocketProcedure,
+		svc.AnswerSocket,
+		connect.WithSchema(workflowsMethods.ByName("AnswerSocket")),
+		connect.WithHandlerOptions(opts...),
+	)
 	workflowsGetQuestionHandler := connect.NewUnaryHandler(
 		WorkflowsGetQuestionProcedure,
 		svc.GetQuestion,
@@ -2655,6 +2836,10 @@ func NewWorkflowsHandler(svc WorkflowsHandler, opts ...connect.HandlerOption) (s
 			workflowsResumeHandler.ServeHTTP(w, r)
 		case WorkflowsAnswerProcedure:
 			workflowsAnswerHandler.ServeHTTP(w, r)
+		case WorkflowsAskProcedure:
+			workflowsAskHandler.ServeHTTP(w, r)
+		case WorkflowsAnswerSocketProcedure:
+			workflowsAnswerSocketHandler.ServeHTTP(w, r)
 		case WorkflowsGetQuestionProcedure:
 			workflowsGetQuestionHandler.ServeHTTP(w, r)
 		case WorkflowsGetProcedure:
@@ -2690,6 +2875,14 @@ func (UnimplementedWorkflowsHandler) Resume(context.Context, *connect.Request[me
 
 func (UnimplementedWorkflowsHandler) Answer(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.Answer is not implemented"))
+}
+
+func (UnimplementedWorkflowsHandler) Ask(context.Context, *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.SubmitResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.Ask is not implemented"))
+}
+
+func (UnimplementedWorkflowsHandler) AnswerSocket(context.Context, *connect.Request[messages.AnswerSocketRequest]) (*connect.Response[messages.AnswerSocketResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Workflows.AnswerSocket is not implemented"))
 }
 
 func (UnimplementedWorkflowsHandler) GetQuestion(context.Context, *connect.Request[messages.QuestionRequest]) (*connect.Response[messages.Question], error) {
@@ -3078,6 +3271,106 @@ func (UnimplementedJournalsHandler) Get(context.Context, *connect.Request[messag
 
 func (UnimplementedJournalsHandler) Upgrade(context.Context, *connect.Request[messages.UpgradeRequest]) (*connect.Response[messages.Journal], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Journals.Upgrade is not implemented"))
+}
+
+// RecordingsClient is a client for the flow.v1.Recordings service.
+type RecordingsClient interface {
+	// Returns the inputs and the outcome of a call.
+	Get(context.Context, *connect.Request[messages.GetRecordingRequest]) (*connect.Response[messages.Recording], error)
+	// Returns the code that a processor serves, and its functions.
+	GetProcessor(context.Context, *connect.Request[messages.GetRecordedProcessorRequest]) (*connect.Response[messages.RecordedProcessor], error)
+}
+
+// NewRecordingsClient constructs a client for the flow.v1.Recordings service. By default, it uses
+// the Connect protocol with the binary Protobuf Codec, asks for gzipped responses, and sends
+// uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the connect.WithGRPC() or
+// connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewRecordingsClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) RecordingsClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	recordingsMethods := messages.File_messages_api_proto.Services().ByName("Recordings").Methods()
+	return &recordingsClient{
+		get: connect.NewClient[messages.GetRecordingRequest, messages.Recording](
+			httpClient,
+			baseURL+RecordingsGetProcedure,
+			connect.WithSchema(recordingsMethods.ByName("Get")),
+			connect.WithClientOptions(opts...),
+		),
+		getProcessor: connect.NewClient[messages.GetRecordedProcessorRequest, messages.RecordedProcessor](
+			httpClient,
+			baseURL+RecordingsGetProcessorProcedure,
+			connect.WithSchema(recordingsMethods.ByName("GetProcessor")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// recordingsClient implements RecordingsClient.
+type recordingsClient struct {
+	get          *connect.Client[messages.GetRecordingRequest, messages.Recording]
+	getProcessor *connect.Client[messages.GetRecordedProcessorRequest, messages.RecordedProcessor]
+}
+
+// Get calls flow.v1.Recordings.Get.
+func (c *recordingsClient) Get(ctx context.Context, req *connect.Request[messages.GetRecordingRequest]) (*connect.Response[messages.Recording], error) {
+	return c.get.CallUnary(ctx, req)
+}
+
+// GetProcessor calls flow.v1.Recordings.GetProcessor.
+func (c *recordingsClient) GetProcessor(ctx context.Context, req *connect.Request[messages.GetRecordedProcessorRequest]) (*connect.Response[messages.RecordedProcessor], error) {
+	return c.getProcessor.CallUnary(ctx, req)
+}
+
+// RecordingsHandler is an implementation of the flow.v1.Recordings service.
+type RecordingsHandler interface {
+	// Returns the inputs and the outcome of a call.
+	Get(context.Context, *connect.Request[messages.GetRecordingRequest]) (*connect.Response[messages.Recording], error)
+	// Returns the code that a processor serves, and its functions.
+	GetProcessor(context.Context, *connect.Request[messages.GetRecordedProcessorRequest]) (*connect.Response[messages.RecordedProcessor], error)
+}
+
+// NewRecordingsHandler builds an HTTP handler from the service implementation. It returns the path
+// on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewRecordingsHandler(svc RecordingsHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	recordingsMethods := messages.File_messages_api_proto.Services().ByName("Recordings").Methods()
+	recordingsGetHandler := connect.NewUnaryHandler(
+		RecordingsGetProcedure,
+		svc.Get,
+		connect.WithSchema(recordingsMethods.ByName("Get")),
+		connect.WithHandlerOptions(opts...),
+	)
+	recordingsGetProcessorHandler := connect.NewUnaryHandler(
+		RecordingsGetProcessorProcedure,
+		svc.GetProcessor,
+		connect.WithSchema(recordingsMethods.ByName("GetProcessor")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/flow.v1.Recordings/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case RecordingsGetProcedure:
+			recordingsGetHandler.ServeHTTP(w, r)
+		case RecordingsGetProcessorProcedure:
+			recordingsGetProcessorHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedRecordingsHandler returns CodeUnimplemented from all methods.
+type UnimplementedRecordingsHandler struct{}
+
+func (UnimplementedRecordingsHandler) Get(context.Context, *connect.Request[messages.GetRecordingRequest]) (*connect.Response[messages.Recording], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Recordings.Get is not implemented"))
+}
+
+func (UnimplementedRecordingsHandler) GetProcessor(context.Context, *connect.Request[messages.GetRecordedProcessorRequest]) (*connect.Response[messages.RecordedProcessor], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Recordings.GetProcessor is not implemented"))
 }
 
 // GeneratorsClient is a client for the flow.v1.Generators service.

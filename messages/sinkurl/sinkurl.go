@@ -19,13 +19,14 @@ const (
 	S3         = "s3"
 	HTTP       = "http"
 	Socket     = "socket"
+	Connection = "connection"
 )
 
 // Form lists the forms of an address. The model puts it into a reply, so its text must not change.
 const Form = "file:///DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST or s3://KEY@HOST/BUCKET"
 
 // Forms lists all forms of an address, including those that were added after Form.
-const Forms = "file:///DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://KEY@HOST/BUCKET, https://HOST/PATH or socket:NAME"
+const Forms = "file:///DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://KEY@HOST/BUCKET, https://HOST/PATH, socket:NAME or connection:NAME/TOPIC"
 
 // Address is where a sink writes.
 type Address struct {
@@ -55,6 +56,9 @@ func Parse(text string) (Address, error) {
 func ParseStored(text string) (Address, error) {
 	if name, ok := strings.CutPrefix(text, Socket+":"); ok {
 		return socketAddress(name)
+	}
+	if strings.HasPrefix(text, Connection+":") {
+		return connectionAddress(text)
 	}
 	u, err := url.Parse(standardPostgresURL(text))
 	if err != nil || u.Opaque != "" && names[u.Scheme] != "" {
@@ -129,8 +133,8 @@ func (a Address) String() string {
 	if a.Kind == Directory {
 		return "file://" + a.Dir()
 	}
-	if a.Kind == Socket {
-		return Socket + ":" + a.URL.Opaque
+	if a.Kind == Socket || a.Kind == Connection {
+		return a.Kind + ":" + a.URL.Opaque
 	}
 	u := *a.URL
 	u.OmitHost = false // Otherwise a path that starts with two slashes becomes a host.

@@ -46,7 +46,7 @@ func TestWhatIsDueIsCompacted(t *testing.T) {
 	defer s.Close()
 	compacted := func(when string) {
 		t.Helper()
-		limit := time.After(10 * time.Second)
+		limit := time.After(3 * time.Minute)
 		for s.db.Metrics().Levels[0].Sublevels >= compactFrom {
 			select {
 			case <-limit:

@@ -31,6 +31,17 @@ func projectFields() map[string]string {
 	return about
 }
 
+var extraField = regexp.MustCompile(`(?m)^([a-z-]+) = \["([a-z-]+>=.*)"\]$`)
+
+// extras returns the metadata for the optional dependencies. Each extra has one requirement, with a
+// minimum version.
+func extras() (metadata string) {
+	for _, f := range extraField.FindAllStringSubmatch(project, -1) {
+		metadata += fmt.Sprintf("Provides-Extra: %s\nRequires-Dist: %s; extra == %[1]q\n", f[1], f[2])
+	}
+	return metadata
+}
+
 // Version returns the package's version.
 func Version() string { return projectFields()["version"] }
 
@@ -61,7 +72,7 @@ func Wheel() (name string, wheel []byte, err error) {
 	})
 	info := stem + ".dist-info/"
 	for _, f := range [][2]string{
-		{"METADATA", fmt.Sprintf("Metadata-Version: 2.1\nName: elasticcode\nVersion: %s\nSummary: %s\nRequires-Python: %s\n", about["version"], about["description"], about["requires-python"])},
+		{"METADATA", fmt.Sprintf("Metadata-Version: 2.1\nName: elasticcode\nVersion: %s\nSummary: %s\nRequires-Python: %s\n", about["version"], about["description"], about["requires-python"]) + extras()},
 		{"entry_points.txt", "[pytest11]\nelasticcode = " + about["elasticcode"] + "\n"},
 		{"WHEEL", "Wheel-Version: 1.0\nGenerator: flowcli\nRoot-Is-Purelib: true\nTag: py3-none-any\n"},
 	} {

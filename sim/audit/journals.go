@@ -18,16 +18,19 @@ type journals struct {
 	all      []*journal
 	requests []*request
 	owners   map[messages.CallID]*request // by child
+	asks     map[messages.CallID]*ask
+	tagged   map[string][]*tracked // by socket and tag
 }
 
 // journal is what the log implies about a durable call.
 type journal struct {
 	*tracked
 	round
-	answered   map[string]bool     // by answer ID
-	answers    map[string][][]byte // by event: the values that no committed turn has received
-	cancelling bool                // no committed turn has received the cancellation
-	stalls     int                 // how many stalls are justified
+	answered    map[string]bool     // by answer ID
+	answers     map[string][][]byte // by event: the values that no committed turn has received
+	cancelling  bool                // no committed turn has received the cancellation
+	stalls      int                 // how many stalls are justified
+	deliveredAt int64               // see noteDelivery
 }
 
 // round is the part of a journal that continue_as_new resets.
@@ -51,10 +54,14 @@ type request struct {
 	commit    string   // that the child must run, if it is pinned
 	delivered bool     // a committed turn has received the outcome
 	orphaned  bool     // the function never looked at that outcome
+
+	sentBy *messages.Start // of a step: the turn that requested it
+	result []byte          // of a step: what its closure returns
 }
 
 func newJournals(t *timeline) *journals {
-	return &journals{timeline: t, byCall: map[messages.CallID]*journal{}, owners: map[messages.CallID]*request{}}
+	return &journals{timeline: t, byCall: map[messages.CallID]*journal{}, owners: map[messages.CallID]*request{},
+		asks: map[messages.CallID]*ask{}, tagged: map[string][]*tracked{}}
 }
 
 func (js *journals) of(c *tracked) *journal {
@@ -66,9 +73,9 @@ func (js *journals) of(c *tracked) *journal {
 }
 
 func (js *journals) observe(c *tracked) {
-	if m, ok := js.What.(*messages.Answer); ok && !js.of(c).answered[m.Id] {
-		j := js.of(c)
-		j.answered[m.Id], j.answers[m.Event] = true, append(j.answers[m.Event], m.Value)
+	js.observeAnswers(c)
+	if c != nil && len(c.starts) > 0 && c.last().Kind.IsStep() {
+		js.observeStep(c)
 	}
 	if c == nil || len(c.starts) == 0 || !c.last().Kind.Durable() {
 		return
@@ -136,7 +143,7 @@ func (js *journals) checkUnread(j *journal, t *messages.Turn) {
 			unread--
 		}
 	}
-	if unread > 0 && !t.UnreadAnswers && t.NextAnswer == 0 {
+	if unread > 0 && j.deliveredAt != js.At && !t.UnreadAnswers && t.NextAnswer == 0 {
 		js.report(PromiseTurns, "turn %d of call %s is not notified of %d unread answers", t.Number, j.id, unread)
 	}
 }
@@ -148,6 +155,7 @@ func (js *journals) outcome(r *request, in *messages.TurnInput) {
 		if in.State != messages.CallState_FAILED || in.Error.GetType() != r.Rejected.Type {
 			js.report(PromiseChildren, "rejected request %d of call %s has the outcome {%v}", r.Number, r.parent.id, in)
 		}
+	case js.isUndeliverable(r, in):
 	case !r.child.stopped:
 		js.report(PromiseChildren, "call %s receives the outcome of child %s as %s while the child is open or has a lease", r.parent.id, r.child.id, in.State)
 	case in.State != r.child.end.State || !bytes.Equal(in.Value, r.child.end.Result):
@@ -162,7 +170,7 @@ func (js *journals) checkInputs(j *journal, t *messages.Turn) {
 		js.report(PromiseTurns, "turn %d (round=%d) of call %s lacks the cancellation", t.Number, j.number, j.id)
 	}
 	for _, w := range j.awaits {
-		if len(j.answers[w.Event]) > 0 && !has(func(in *messages.TurnInput) bool { return in.Event == w.Event }) {
+		if len(j.answers[w.Event]) > 0 && j.deliveredAt != js.At && !has(func(in *messages.TurnInput) bool { return in.Event == w.Event }) {
 			js.report(PromiseTurns, "turn %d of call %s lacks the answer to event %s", t.Number, j.id, w.Event)
 		}
 	}
@@ -208,7 +216,14 @@ func (js *journals) commit(j *journal, m *messages.Complete) {
 	for _, r := range changes.Requests {
 		if r.Kind == messages.RequestKind_REQUEST_CALL {
 			js.send(j, s, r)
+		} else if r.Kind == messages.RequestKind_REQUEST_STEP {
+			js.sendStep(j, s, r)
+		} else if r.Kind.Answers() {
+			js.sendAnswer(j, s, r)
 		}
+	}
+	for _, r := range changes.Replies {
+		js.reply(j, r)
 	}
 	for _, ref := range changes.Orphans {
 		if r := j.requests[ref.Number]; r != nil {
@@ -223,7 +238,8 @@ func (js *journals) commit(j *journal, m *messages.Complete) {
 func sameDecisions(got, want *messages.Complete) bool {
 	a, b := got.Changes, want.Changes
 	return got.Outcome == want.Outcome && bytes.Equal(got.Result, want.Result) && a.Deadline == b.Deadline &&
-		standin.SameRequests(a.Requests, b.Requests) && proto.Equal(a.ContinueAsNew, b.ContinueAsNew)
+		standin.SameRequests(a.Requests, b.Requests) && proto.Equal(a.ContinueAsNew, b.ContinueAsNew) && slices.EqualFunc(a.Items, b.Items, bytes.Equal) &&
+		slices.EqualFunc(a.Replies, b.Replies, func(a, b *messages.AskReply) bool { return proto.Equal(a, b) })
 }
 
 // receive accounts for an input of a committed turn.
@@ -283,6 +299,7 @@ func (j *journal) continueAsNew(unread []*messages.JournalRef) {
 }
 
 func (js *journals) finish() {
+	js.finishAsks()
 	for _, r := range js.requests {
 		js.child(r)
 	}
@@ -303,6 +320,10 @@ func (js *journals) child(r *request) {
 	c := r.child
 	if c.end == nil {
 		js.report(PromiseChildren, "child %s of request %d of call %s does not exist or has not ended", c.id, r.Number, r.parent.id)
+		return
+	}
+	if r.sentBy != nil {
+		js.endedStep(r)
 		return
 	}
 	if c.end.Socket != r.Socket || messages.CallIDFrom(c.end.Parent) != r.parent.id || len(c.starts) > 0 && !proto.Equal(c.starts[0].Arguments, r.Arguments) {

@@ -11,7 +11,9 @@ const (
 	PromiseTurns     = "a turn receives each input once, and the same inputs when it is repeated"
 	PromiseProgram   = "a durable call does what its program does on the recorded inputs"
 	PromiseChildren  = "each request has one child and one outcome"
+	PromiseSteps     = "a step runs the closure that its turn created, and never after its outcome is stored"
 	PromiseOrphans   = "a child's failure is delivered or is a dead letter"
+	PromiseAsks      = "an ask gets the one reply that its call committed, or fails after that call has ended"
 	PromisePins      = "a durable call and its children keep their code"
 	PromiseStalls    = "a durable call stalls only for a documented reason"
 	PromiseActors    = "a method's changes commit together, and only if it succeeds"
@@ -64,7 +66,7 @@ type Problem struct {
 func Stateful(events []Event, seen map[messages.CallID]Observation, final Final) (problems []Problem, caused []messages.CallID) {
 	t := &timeline{final: final, sockets: map[string]*messages.ConfigureSocket{}, calls: map[messages.CallID]*tracked{},
 		children: map[messages.CallID][]*tracked{}}
-	checkers := []checker{newJournals(t), newActors(t, seen), newKeys(t), newItems(t)}
+	checkers := []checker{newJournals(t), newActors(t, seen), newKeys(t), newItems(t), newEmitted(t)}
 	for _, t.Event = range events {
 		c := t.record()
 		for _, one := range checkers {

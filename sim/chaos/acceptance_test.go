@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,7 +42,7 @@ func started(t testing.TB, n int, flags ...string) (*Network, string) {
 
 func startedFrom(t testing.TB, bin string, n int, flags ...string) (*Network, string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	dir := t.TempDir()
 	repository, err := MakeRepository(ctx, "../../examples/processors", filepath.Join(dir, "repository"))
@@ -90,10 +91,22 @@ func showLogs(t testing.TB, w *Network) {
 	}
 }
 
+// unavailable is flowcli's exit code if the network cannot serve a request.
+const unavailable = 5
+
+func isRead(command string) bool {
+	return slices.Contains([]string{"ls", "show", "explain", "logs", "sql"}, command)
+}
+
 // cli runs flowcli, which must succeed, and gives what it wrote to stdout.
 func cli(t testing.TB, w *Network, address, stdin string, args ...string) string {
 	t.Helper()
 	out := try(t, w, address, stdin, args...)
+	// A read fails after 2 s without a leader, and an election can take longer on a busy machine.
+	for limit := time.Now().Add(soon); out.Code == unavailable && slices.ContainsFunc(args, isRead) && time.Now().Before(limit); {
+		t.Logf("repeating flowcli %s: %s", strings.Join(args, " "), out.Stderr)
+		out = try(t, w, address, stdin, args...)
+	}
 	if out.Code != 0 {
 		t.Fatalf("flowcli %s: exit code %d\n%s%s", strings.Join(args, " "), out.Code, out.Stdout, out.Stderr)
 	}
@@ -102,7 +115,7 @@ func cli(t testing.TB, w *Network, address, stdin string, args ...string) string
 
 func try(t testing.TB, w *Network, address, stdin string, args ...string) Output {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	out, err := w.CLI(ctx, address, strings.NewReader(stdin), args...)
 	if err != nil {

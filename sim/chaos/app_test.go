@@ -50,11 +50,7 @@ func TestCheckoutOfAnAppSurvivesDeploymentsAndAKilledNode(t *testing.T) {
 	release("bill", 100)
 	second := begin()
 
-	network, err := l.c.Network(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.node(network.Groups[0].GetLeader()).Kill()
+	l.node(l.leader(uint32(messages.Meta))).Kill()
 	release("collect", 1000)
 	for id, want := range map[string]string{first: "10", second: "200", begin(): "3000"} {
 		l.cli("workflow", "answer", id, "paid")

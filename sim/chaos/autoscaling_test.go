@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -51,10 +49,11 @@ func TestDemandFollowsCallsWithinLimits(t *testing.T) {
 	f.join(1)
 	f.demandIs(0)
 
-	release := filepath.Join(f.w.Dir, "release")
 	var ids []string
+	var latches []latch
 	for range 6 {
-		ids = append(ids, f.submit("held.until", fmt.Sprintf("%q", release)))
+		held := newLatch(t, f.w)
+		ids, latches = append(ids, f.submit("held.until", held.argument())), append(latches, held)
 	}
 	f.explanationHas(ids[5], "-w 1 is the limit (to raise it: flowcli update processor held -w auto)")
 	f.cli("add", "quota", "team", "--processors", "held,nested", "--cpus", "1")
@@ -66,8 +65,8 @@ func TestDemandFollowsCallsWithinLimits(t *testing.T) {
 	f.until("all calls to run", soon, func() bool {
 		return strings.Contains(f.cli("ls", "demand", "-o", "tsv"), "held\tdefault\t0\t6\t6\t6\t")
 	})
-	if err := os.WriteFile(release, nil, 0o644); err != nil {
-		t.Fatal(err)
+	for _, held := range latches {
+		held.open()
 	}
 	for _, id := range ids {
 		if call := f.ended(id, "finished"); call.GetResult() != "1" {

@@ -44,9 +44,9 @@ func TestBacklog(t *testing.T) {
 	for _, name := range []string{"a", "b"} { // one in each partition
 		cli(t, w, address, "", "add", "socket", "-n", name, "-q", "q", "-pn", "echo", "-t", "echo")
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 10*soon)
 	defer cancel()
-	c, err := client.New(client.Options{Addresses: w.Addresses()})
+	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
 	if err != nil {
 		t.Fatal(err)
 	}

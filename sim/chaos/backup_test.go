@@ -4,7 +4,6 @@ package chaos
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -85,33 +84,23 @@ func TestPointInTimeRestore(t *testing.T) {
 		_ = follow.Process.Kill()
 		_ = follow.Wait()
 	}()
-	size := func() (n int64) {
-		logs, _ := filepath.Glob(filepath.Join(dir, "*.flowlog"))
-		for _, name := range logs {
-			if i, err := os.Stat(name); err == nil {
-				n += i.Size()
-			}
-		}
-		return n
+	restore := func(flags ...string) (string, error) {
+		flags = append([]string{"restore", dir, "--data", filepath.Join(t.TempDir(), "then")}, flags...)
+		out, err := exec.Command(filepath.Join(w.Bin, "node"), flags...).CombinedOutput()
+		return string(out), err
 	}
-	run := func(text string) {
-		before := size()
+	run := func(text, want string) {
 		cli(t, w, w.Nodes[0].Address(), "", "run", doSomething, text)
-		eventually(t, "the log to have it", func() bool { return size() > before })
+		eventually(t, "the backup to have"+want, func() bool { out, err := restore(); return err == nil && strings.Contains(out, want) })
 	}
 	eventually(t, "the log to begin", func() bool { logs, _ := filepath.Glob(filepath.Join(dir, "*.flowlog")); return len(logs) == 1 })
-	run("first")
+	run("first", " 2 calls") // including the quickstart's call
 	between := time.Now().UTC().Format(time.RFC3339Nano)
-	run("second")
+	run("second", " 3 calls")
 	w.Nodes[0].Kill()
-	for at, want := range map[string]string{between: " 2 calls", "": " 3 calls"} { // including the quickstart's call
-		flags := []string{"restore", dir, "--data", filepath.Join(t.TempDir(), "then")}
-		if at != "" {
-			flags = append(flags, "--at", at)
-		}
-		out, err := exec.Command(filepath.Join(w.Bin, "node"), flags...).CombinedOutput()
-		if err != nil || !strings.Contains(string(out), want) {
-			t.Errorf("as of %q: %v\n%s", at, err, out)
+	for want, flags := range map[string][]string{" 2 calls": {"--at", between}, " 3 calls": nil} {
+		if out, err := restore(flags...); err != nil || !strings.Contains(out, want) {
+			t.Errorf("restore %v: %v\n%s", flags, err, out)
 		}
 	}
 }

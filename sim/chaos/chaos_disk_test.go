@@ -77,7 +77,7 @@ func (c *chaos) full(ctx context.Context, random *rand.Rand, lasting time.Durati
 		room, patience := time.Now(), time.Second
 		for n.PID() != 0 && time.Since(room) < patience {
 			if strings.Contains(strings.TrimPrefix(logOf(n), before), "msg=stopping") {
-				patience = stopLimit
+				patience = speedTarget(stopLimit)
 			}
 			rest(ctx, 20*time.Millisecond)
 		}
@@ -159,7 +159,7 @@ func (c *chaos) failingSync(ctx context.Context, random *rand.Rand, lasting time
 			return fmt.Sprintf("%s stopped after %d: %s", n.Name, failed, last)
 		}
 		if failed > 0 {
-			limited, cancel := context.WithTimeout(ctx, stopsWithin)
+			limited, cancel := context.WithTimeout(ctx, speedTarget(stopsWithin))
 			defer cancel()
 			if Until(limited, n.Name+" to stop", func() bool { return n.PID() == 0 }) != nil {
 				c.t.Errorf("node %s goes on although %d syncs failed", n.Name, failed)
@@ -191,7 +191,7 @@ func (c *chaos) power(ctx context.Context, lasting time.Duration, nodes ...*Node
 	}
 	c.say("%d nodes run on disks that lose what is not synced", len(nodes))
 	c.start(nodes...)
-	limited, cancel := context.WithTimeout(ctx, within)
+	limited, cancel := context.WithTimeout(ctx, 20*time.Second) // another fault can keep the nodes from getting ready
 	defer cancel()
 	for _, n := range nodes {
 		_ = Until(limited, n.Name+" to be ready", func() bool { _, ready := n.Ready(); return ready || n.PID() == 0 })

@@ -261,7 +261,7 @@ func (c *chaos) watch(ctx context.Context) (enough chan struct{}) {
 func (c *chaos) heal(ctx context.Context) {
 	c.mesh.Clear()
 	began := time.Now()
-	limited, cancel := context.WithTimeout(ctx, healed)
+	limited, cancel := context.WithTimeout(ctx, speedTarget(healed))
 	defer cancel()
 	if err := c.w.WaitReady(limited, 1); err != nil {
 		c.t.Fatalf("the network does not heal: %v", err)

@@ -3,11 +3,11 @@
 package chaos
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,13 +32,23 @@ func TestRunningTasks(t *testing.T) {
 		t.Errorf("the key with other content: exit code %d, %s", out.Code, out.Stderr)
 	}
 
-	began := time.Now()
-	slow := try(t, w, address, "", "run", sample+".sleep_for", "2", "--timeout", "500ms", "--id", "slow")
-	if slow.Code != 6 || slow.Stdout != "" || !strings.Contains(slow.Stderr, "flowcli task result ") || time.Since(began) > 2*time.Second {
-		t.Errorf("--timeout: after %v exit code %d, %s%s", time.Since(began), slow.Code, slow.Stdout, slow.Stderr)
+	(&lab{t: t}).commit(repository, "held.py", waitsForFile)
+	cli(t, w, address, "", "spawn", "-g", repository, "-m", "held")
+	held := newLatch(t, w)
+	run := []string{"run", "held.until", held.path, "--id", "slow"}
+	slow := promptly(t, 2*time.Second, func() (out Output) {
+		eventually(t, "the call to be accepted within the timeout", func() bool {
+			out = try(t, w, address, "", append(run, "--timeout", "500ms")...)
+			return strings.Contains(out.Stderr, "flowcli task result ")
+		})
+		return out
+	})
+	if slow.Code != 6 || slow.Stdout != "" {
+		t.Errorf("--timeout: exit code %d, %s%s", slow.Code, slow.Stdout, slow.Stderr)
 	}
-	if got := cli(t, w, address, "", "run", sample+".sleep_for", "2", "--id", "slow"); got != "2\n" {
-		t.Errorf("the same key gave %q, once there was time", got)
+	held.open()
+	if got := cli(t, w, address, "", run...); got != "1\n" {
+		t.Errorf("the same key returned %q after the timeout, want one start", got)
 	}
 
 	id := strings.TrimSpace(cli(t, w, address, "", "task", "run", "-s", sample+".say", "-d", "printed", "--no-wait"))
@@ -99,7 +109,10 @@ func wholeProcess(t *testing.T, w *Network) {
 // machine, and goes on when the one that it asked is killed.
 func TestCLIGoesOnToTheNextNode(t *testing.T) {
 	w, repository := started(t, 3, "--cpus", "1")
-	cli(t, w, w.Nodes[0].Address(), "", "spawn", "-g", repository, "-m", sample, "-c", "3")
+	(&lab{t: t}).commit(repository, "held.py", waitsForFile)
+	for _, module := range []string{sample, "held"} {
+		cli(t, w, w.Nodes[0].Address(), "", "spawn", "-g", repository, "-m", module, "-c", "3")
+	}
 	runtime := filepath.Join(w.Dir, "xdg")
 	if err := os.MkdirAll(runtime, 0o700); err != nil {
 		t.Fatal(err)
@@ -108,27 +121,23 @@ func TestCLIGoesOnToTheNextNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	flowcli := func(args ...string) *exec.Cmd {
-		cmd := exec.Command(filepath.Join(w.Bin, "flowcli"), args...)
+		cmd := exec.CommandContext(t.Context(), filepath.Join(w.Bin, "flowcli"), args...)
 		cmd.Env = append(os.Environ(), "FLOW_API=", "XDG_RUNTIME_DIR="+runtime)
 		return cmd
 	}
-	cmd := flowcli("--debug", "run", sample+".sleep_for", "2")
+	held := newLatch(t, w)
+	cmd := flowcli("--debug", "run", "held.until", held.path)
 	var stdout, stderr strings.Builder
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), soon)
-	defer cancel()
-	err := Until(ctx, "the call to run", func() bool {
-		return strings.Contains(cli(t, w, w.Nodes[2].Address(), "", "ls", "calls", "--state", "running"), "sleep_for")
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	held.awaitStart()
 	asked := nodeAsked(t, w, cmd.Process.Pid)
 	asked.Kill()
-	if err := cmd.Wait(); err != nil || stdout.String() != "2\n" {
+	held.open()
+	// The function starts again if it ran on that node.
+	if err := cmd.Wait(); err != nil || !regexp.MustCompile(`^[1-9]\n$`).MatchString(stdout.String()) {
 		t.Errorf("after the end of %s: %v, %q\n%s", asked.Name, err, stdout.String(), stderr.String())
 	}
 	out, err := flowcli("run", doThis, "x").Output()

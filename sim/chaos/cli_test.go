@@ -126,8 +126,11 @@ func TestBadInputChangesNothing(t *testing.T) {
 			}
 			stdin, args = string(text), args[:i-1]
 		}
-		began := time.Now()
-		out := try(t, w, address, stdin, args...)
+		limit := 30 * time.Second // a rejection must not wait for anything
+		if stdin != "" {
+			limit = soon // on a busy machine, 64 MiB take long to pass through a pipe
+		}
+		out := promptly(t, limit, func() Output { return try(t, w, address, stdin, args...) })
 		if out.Code != bad.code || out.Stdout != "" || !strings.HasPrefix(out.Stderr, "Error: ") && !strings.Contains(out.Stderr, "\nError: ") {
 			t.Errorf("%s: exit code %d, want %d\n%s%s", bad.line, out.Code, bad.code, out.Stdout, out.Stderr)
 		}
@@ -135,10 +138,6 @@ func TestBadInputChangesNothing(t *testing.T) {
 			if !strings.Contains(out.Stderr, word) {
 				t.Errorf("%s: it does not say %q:\n%s", bad.line, word, out.Stderr)
 			}
-		}
-		// On a busy machine, 64 MiB take that long to pass through a pipe.
-		if took := time.Since(began); stdin == "" && took > 30*time.Second { // it waits for something: what is only slow is no matter of tests
-			t.Errorf("%s: it took %v", bad.line, took)
 		}
 	}
 	if after := everything(t, w, address); after != before {
@@ -152,10 +151,9 @@ func TestNobodyAtTheAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
-	out := try(t, w, w.Nodes[0].Address(), "", "ls", "queues")
-	if took := time.Since(began); out.Code != 5 || !strings.Contains(out.Stderr, w.Nodes[0].Address()) || !strings.Contains(out.Stderr, "Hint: ") || took > 2*time.Second {
-		t.Errorf("after %v: exit code %d, %s", took, out.Code, out.Stderr)
+	out := promptly(t, 2*time.Second, func() Output { return try(t, w, w.Nodes[0].Address(), "", "ls", "queues") })
+	if out.Code != 5 || !strings.Contains(out.Stderr, w.Nodes[0].Address()) || !strings.Contains(out.Stderr, "Hint: ") {
+		t.Errorf("exit code %d, %s", out.Code, out.Stderr)
 	}
 }
 
@@ -183,20 +181,16 @@ func TestANodeThatHasNotJoinedSaysSo(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"ls", "nodes"}, {"ls", "calls"}, {"network"}} {
-		began := time.Now()
-		out := try(t, w, alone.Address(), "", args...)
-		took := time.Since(began)
+		out := promptly(t, 6*time.Second, func() Output { return try(t, w, alone.Address(), "", args...) })
 		if out.Code != 5 || !strings.Contains(out.Stderr, "node n2 has not joined a network yet") || !strings.Contains(out.Stderr, absent.GossipAddress()) ||
-			!strings.Contains(out.Stderr, "--join") || took > 6*time.Second {
-			t.Errorf("%v after %v: exit code %d, %s", args, took, out.Code, out.Stderr)
+			!strings.Contains(out.Stderr, "--join") {
+			t.Errorf("%v: exit code %d, %s", args, out.Code, out.Stderr)
 		}
 	}
 	if err := absent.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if err := Until(ctx, "the node to have joined", func() bool { return try(t, w, alone.Address(), "", "ls", "nodes").Code == 0 }); err != nil {
-		t.Error(err)
-	}
+	eventually(t, "the node to have joined", func() bool { return try(t, w, alone.Address(), "", "ls", "nodes").Code == 0 })
 }
 
 // TestBuildThatFails: a setup.py that raises makes the processor failed, with
@@ -213,7 +207,7 @@ func TestBuildThatFails(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	repository, err := MakeRepository(ctx, dir, filepath.Join(t.TempDir(), "repository"))
 	if err != nil {

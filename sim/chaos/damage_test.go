@@ -87,9 +87,9 @@ func TestDamageIsNeverAnsweredFrom(t *testing.T) {
 // finishedCalls gives the results of n calls by their ids.
 func finishedCalls(t *testing.T, w *Network, n int) map[string]string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
-	c, err := client.New(client.Options{Addresses: w.Addresses()})
+	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func neverWrong(t *testing.T, w *Network, want map[string]string) string {
 		t.Fatal(err)
 	}
 	defer node.Kill()
-	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	if err := comesBack(ctx, w, 0); err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {

@@ -35,12 +35,15 @@ func TestDeletingProcessorDeletesEndpointSockets(t *testing.T) {
 	l.exits("ls queue idle.http", 3, "")
 }
 
-func TestADropKeepsTheSecretsOfRepositories(t *testing.T) {
+func TestADropKeepsTheSecretsThatTheNetworkUses(t *testing.T) {
 	l := newLab(t, 1)
 	l.exits("add secret git", 0, "")
 	l.exits("add secret other", 0, "")
 	l.exits("add repository https://git.example.org/* --secret git", 0, "")
+	l.exits("add secret bucket", 0, "")
+	l.exits("update network --backup-secret bucket", 0, "")
 	l.exits("db drop --yes flow", 0, "kept secret git")
+	l.exits("ls secret bucket", 0, "bucket")
 	l.exits("ls secret git", 0, "git")
 	l.exits("ls secret other", 3, "")
 }

@@ -52,14 +52,16 @@ def ask():
 `
 
 // In nested, one function calls itself and later waits without using a CPU.
-const nested = `import asyncio
-from elasticcode import Socket
+const nested = `import asyncio, os
+from elasticcode import Socket, this_call
 
 def nest(depth):
     return 0 if depth == 0 else 1 + Socket("nested.nest")(depth - 1)
 
-async def later(seconds):
-    await asyncio.sleep(seconds)
+async def later(folder, calls):
+    open(os.path.join(folder, this_call().id), "w").close()
+    while len(os.listdir(folder)) < calls:
+        await asyncio.sleep(0.2)
 `
 
 // workInterval is an interval in which a function worked continuously, in microseconds.
@@ -141,7 +143,7 @@ func TestManyModulesOnTwoCPUs(t *testing.T) {
 	}
 	began := time.Now()
 	second := l.expendable()
-	l.killWorkers(3)
+	calls = append(calls, l.killWorkers(3, func(i int) string { return name(i%modules) + ".do" })...)
 	second.Kill()
 	start(t, second)
 	l.cli("node", "drain", second.Name)
@@ -239,23 +241,17 @@ func (l *lab) nestedDeep() {
 	}
 }
 
-// hundredWait checks that calls which wait without a CPU run concurrently. On a busy machine, one
-// round may be too slow.
+// hundredWait checks that calls which wait without a CPU run concurrently. None completes until all
+// have started.
 func (l *lab) hundredWait() {
 	l.t.Helper()
 	l.cli("update", "processor", "nested", "-w", "100")
-	l.run("nested.later", "0", "finished")
-	l.until("a hundred calls that wait for 1 s to take 2 s", soon, func() bool {
-		began := time.Now()
-		var calls []string
-		for range 100 {
-			calls = append(calls, l.submit("nested.later", "1"))
-		}
-		l.allEnd(calls)
-		took := time.Since(began)
-		l.t.Logf("a hundred calls that wait for 1 s took %s", took.Round(time.Millisecond))
-		return took < 2*time.Second
-	})
+	data := fmt.Sprintf("[%q, 100]", l.t.TempDir())
+	var calls []string
+	for range 100 {
+		calls = append(calls, l.submit("nested.later", data))
+	}
+	l.allEnd(calls)
 }
 
 func (l *lab) write(name, text string) {
@@ -265,22 +261,29 @@ func (l *lab) write(name, text string) {
 	}
 }
 
-// killWorkers kills n workers that are running a call.
-func (l *lab) killWorkers(n int) {
+// killWorkers kills n workers that are running a call, each of another processor. Whenever no slot is
+// busy, it submits a call to the next socket. It returns those calls.
+func (l *lab) killWorkers(n int, socket func(int) string) (calls []string) {
 	l.t.Helper()
-	killed := map[int32]bool{}
+	killed := map[string]bool{}
 	l.until(fmt.Sprintf("%d workers to be killed", n), soon, func() bool {
 		now, err := l.c.Slots(l.t.Context(), &messages.ListSlotsRequest{})
 		if err != nil {
 			l.t.Fatal(err)
 		}
+		idle := true
 		for _, node := range now.Nodes {
 			for _, s := range node.Slots {
-				if s.State == "busy" && s.Process != 0 && !killed[s.Process] && len(killed) < n && syscall.Kill(int(s.Process), syscall.SIGKILL) == nil {
-					killed[s.Process] = true
+				idle = idle && s.State != "busy"
+				if s.State == "busy" && s.Process != 0 && !killed[s.Processor] && len(killed) < n && syscall.Kill(int(s.Process), syscall.SIGKILL) == nil {
+					killed[s.Processor] = true
 				}
 			}
 		}
+		if idle {
+			calls = append(calls, l.submit(socket(len(calls)), ""))
+		}
 		return len(killed) == n
 	})
+	return calls
 }

@@ -3,6 +3,7 @@
 package chaos
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -24,7 +25,7 @@ func (l *lab) explained(id, cause string) (why *messages.Explanation) {
 
 // slowly and never are what setup.py begins with.
 const (
-	slowly = "import time\ntime.sleep(120)\n"
+	slowly = "import time\ntime.sleep(3600)\n"
 	never  = "raise SystemExit('no such compiler: fortran-2042')\n"
 )
 
@@ -101,9 +102,9 @@ func TestExplainNamesTheTrueCause(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	runs := l.running("main.sleep_for", "100").Id
-	first := l.running("other.sleep_for", "100").Id
-	second := l.submit("other.sleep_for", "100")
+	runs := l.running("main.sleep_for", "3600").Id
+	first := l.running("other.sleep_for", "3600").Id
+	second := l.submit("other.sleep_for", "3600")
 
 	for _, c := range []struct {
 		id, cause, text string
@@ -114,14 +115,16 @@ func TestExplainNamesTheTrueCause(t *testing.T) {
 		{l.submit("still.do_this", "1"), "paused", "paused", nil},
 		{l.submit("pinned.do_this", "1"), "host_gone", gone.Name, nil},
 		{l.submit("main.do_something", "1"), "turn", "", nil},
-		{retried, "retry", "retry in", func(why *messages.Explanation) bool { return why.Until > why.Since && why.Attempt == 2 }},
+		{retried, "retry", "retry in", func(why *messages.Explanation) bool {
+			return why.Until > why.Since && why.Attempt == l.call(retried).Attempts+1
+		}},
 		{full, "stopped", "stopped", nil},
 		{blocked, "blocked", "edge", func(why *messages.Explanation) bool { return why.Plug == "edge" && why.Target == "shut.do_this" }},
 		{arrival.Id, "gate", "two", func(why *messages.Explanation) bool { return slices.Equal(why.Missing, []string{"two"}) }},
-		{runs, "running", "attempt 1", func(why *messages.Explanation) bool {
-			return why.Node != "" && why.Node != gone.Name && why.Attempt == 1
+		{runs, "running", "attempt ", func(why *messages.Explanation) bool {
+			return why.Node != "" && why.Node != gone.Name && why.Attempt == l.call(runs).Attempts && strings.Contains(why.Text, fmt.Sprint("attempt ", why.Attempt))
 		}},
-		{first, "running", "attempt 1", nil},
+		{first, "running", "attempt ", nil},
 		{second, "ordered", "", func(why *messages.Explanation) bool { return why.Behind == first }},
 	} {
 		t.Run(c.cause, func(t *testing.T) {
@@ -150,7 +153,7 @@ func TestExplainNamesTheTrueCause(t *testing.T) {
 		var ids []string
 		for _, name := range []string{"late1", "late2", "late3"} { // more than there are CPUs left
 			l.processor(name)
-			ids = append(ids, l.submit(l.socket(name, "sleep_for"), "100"))
+			ids = append(ids, l.submit(l.socket(name, "sleep_for"), "3600"))
 		}
 		l.until("a call to wait for a CPU", soon, func() bool {
 			return slices.ContainsFunc(ids, func(id string) bool {

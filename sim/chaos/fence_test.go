@@ -15,7 +15,6 @@ import (
 // the lock was free.
 const holdsLock = `
 import fcntl, pathlib, time
-from elasticcode import this_call
 
 def hold(path):
     with open(path, "w") as file:
@@ -23,7 +22,7 @@ def hold(path):
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             return "overlap"
-        if this_call().attempt == 1:
+        if not pathlib.Path(path + ".held").exists():
             pathlib.Path(path + ".held").touch()
             time.sleep(3600)
         return "alone"

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // flowTest is a network with two processors, whose sockets are in different
@@ -77,7 +76,7 @@ type callRow struct {
 // and all have ended.
 func (f flowTest) calls(socket string, n int) (found []callRow) {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	err := Until(ctx, fmt.Sprintf("%d calls of %s have ended", n, socket), func() bool {
 		var list struct{ Calls []callRow }
@@ -96,7 +95,7 @@ func (f flowTest) calls(socket string, n int) (found []callRow) {
 // gate waits until a gate is filled like this: "one:1 two:0".
 func (f flowTest) gate(socket, want string) {
 	f.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	var got string
 	err := Until(ctx, "the gate of "+socket+" holds "+want, func() bool {

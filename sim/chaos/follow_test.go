@@ -112,9 +112,10 @@ func TestRunningCallIsFollowed(t *testing.T) {
 
 const talk = `
 import os, subprocess, time
+from elasticcode import this_call
 
 def talk(dir):
-    attempt = os.environ["FLOW_ATTEMPT"]
+    attempt = str(this_call().retries + 1)
     print("attempt", attempt, "says one")
     while not os.path.exists(dir + "/" + attempt):
         time.sleep(0.01)

@@ -24,7 +24,7 @@ const smallDisk = 384 << 20
 // onSmallDisk gives a running node whose data is on a disk of its own.
 func onSmallDisk(t *testing.T, store string) (w *Network, mount string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	dir := t.TempDir()
 	w, err := New(bin(t), dir, 1, "--log-store", store)
@@ -107,9 +107,9 @@ func fillDisk(t *testing.T, mount string, leave int64) (empty func()) {
 // TestFullDiskRefusesNewCallsAndKeepsTheOld leaves little room on the disk.
 func TestFullDiskRefusesNewCallsAndKeepsTheOld(t *testing.T) {
 	w, mount := onSmallDisk(t, "wal")
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 3*soon)
 	defer cancel()
-	c, err := client.New(client.Options{Addresses: w.Addresses()})
+	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestFullDiskRefusesNewCallsAndKeepsTheOld(t *testing.T) {
 		defer cancel()
 		data := `"new"`
 		_, err = c.Submit(limited, &messages.RunRequest{Socket: doThis, Data: &data})
-		return err != nil
+		return errors.Is(err, messages.Exhausted)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -325,7 +325,7 @@ func submitLarge(ctx context.Context, t *testing.T, c *client.Client, n int) (id
 func finished(ctx context.Context, t *testing.T, c *client.Client, ids []string) {
 	t.Helper()
 	for i, id := range ids {
-		call, err := c.Result(ctx, id, 30*time.Second)
+		call, err := c.Result(ctx, id, soon)
 		if err != nil || call.GetState() != "finished" || len(call.GetResult()) < largeArgument {
 			t.Fatalf("call %d of %d, %s, is %s, %v %v", i, len(ids), id, call.GetState(), call.GetError(), err)
 		}

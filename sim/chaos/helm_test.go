@@ -25,7 +25,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/elasticcode/flow/sim/chaos/ports"
+	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
+	"github.com/elasticcode/flow/internal/testports"
 )
 
 const chartDir = "../../deploy/helm/flow"
@@ -144,7 +145,7 @@ func (r *helmRelease) secret(name string) map[string]string {
 
 func (r *helmRelease) port(pod string) int {
 	if r.ports[pod] == 0 {
-		port, err := ports.Reserve(loopback)
+		port, err := testports.Reserve(loopback)
 		r.must(err)
 		r.ports[pod] = port
 	}
@@ -270,7 +271,12 @@ func (r *helmRelease) scrape(index int, pod string) {
 
 func TestHelmChartStartsANetworkThatScalesFromZero(t *testing.T) {
 	runHelm(t, "lint", "--strict", chartDir)
-	r := render(t, "servers.zones={a,b,c},servers.layout=single,serviceMonitor.enabled=true,pools.train.maxReplicas=5,pools.train.resources.fpga=2,pools.train.stopGraceSeconds=100")
+	store := newBackupStore(t)
+	r := render(t, "backup.to="+strings.ReplaceAll(store.Address("flow"), "=", `\=`)+",backup.existingSecret=s3,backup.keep=30d,backup.recipients={"+store.recipient+"},"+
+		"servers.zones={a,b,c},servers.layout=single,serviceMonitor.enabled=true,pools.train.restricted=true,pools.train.maxReplicas=5,pools.train.resources.fpga=2,pools.train.stopGraceSeconds=100")
+	credentials := kubeObject{Kind: "Secret", Data: map[string]string{"credentials": base64.StdEncoding.EncodeToString([]byte(s3test.SecretKey))}}
+	credentials.Metadata.Name = "s3"
+	r.objects = append(r.objects, credentials)
 	servers := map[string]string{"flow-server-0": "zone-a", "flow-server-1": "zone-b", "flow-server-2": "zone-c"}
 	api := fmt.Sprint(loopback, ":", r.port("flow-server-0"))
 	r.names = []string{"flow-api:7460", api}
@@ -315,6 +321,7 @@ func TestHelmChartStartsANetworkThatScalesFromZero(t *testing.T) {
 		})
 	}
 	r.scrape(0, "flow-server-1")
+	r.until("the first base backup", func() (string, bool) { return asAdmin("flowcli status"), len(store.Keys("/base/")) > 0 })
 
 	repository, err := MakeRepository(t.Context(), "../../examples/processors", filepath.Join(t.TempDir(), "repository"))
 	r.must(err)
@@ -335,5 +342,23 @@ func TestHelmChartStartsANetworkThatScalesFromZero(t *testing.T) {
 		cmd.Dir = chartDir + "/files"
 		out, _ := cmd.CombinedOutput() // the output includes any error
 		return string(out), string(out) == "False\n"
+	})
+	if out := asAdmin("flowcli -o json scheduler show train"); !strings.Contains(strings.Join(strings.Fields(out), ""), `"restricted":true`) {
+		t.Errorf("the scheduler is %s", out)
+	}
+
+	// A release in another cluster has only pools, which use a token of the network.
+	far := render(t, "joinURL=http://"+api+",pools.train.maxReplicas=2")
+	if others := slices.Concat(far.all("StatefulSet"), far.all("Job"), far.all("Secret"), far.all("Service")); len(others) > 0 {
+		t.Errorf("the release has %+v", others)
+	}
+	if got := far.all("ScaledObject")[0].Spec.Triggers[0].Metadata["url"]; got != "http://"+api+"/flow.v1/demand/train?resource=cpu" {
+		t.Errorf("KEDA requests %s", got)
+	}
+	far.objects = append(far.objects, r.all("Secret")...)
+	far.start("far-pool-train-1", far.all("Deployment")[1].Spec.Template.Spec)
+	r.until("the distant pod to join by URL", func() (string, bool) {
+		out := asAdmin("flowcli -o json node show far-pool-train-1 || true")
+		return out, strings.Contains(out, `"tunnel"`) && strings.Contains(out, `"up"`)
 	})
 }

@@ -15,9 +15,9 @@ const callersInTests = 64
 // leaderOf gives the node that leads most partitions.
 func leaderOf(t testing.TB, w *Network) *Node {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
-	c, err := client.New(client.Options{Addresses: w.Addresses()})
+	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -204,7 +204,7 @@ func (l *lab) processorIs(name, status string) *messages.Object {
 func (l *lab) allGone(pids ...int) {
 	l.t.Helper()
 	begin := time.Now()
-	l.until(fmt.Sprintf("processes %v to be gone", pids), gone, func() bool { return len(Alive(pids...)) == 0 })
+	l.until(fmt.Sprintf("processes %v to be gone", pids), speedTarget(gone), func() bool { return len(Alive(pids...)) == 0 })
 	l.t.Logf("%d processes were gone after %v", len(pids), time.Since(begin).Round(time.Millisecond))
 }
 
@@ -219,7 +219,7 @@ func times(call *messages.CallInfo, event string) (at []int64) {
 
 func ready(l *lab) {
 	l.t.Helper()
-	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(l.t.Context(), soon)
 	defer cancel()
 	if err := l.w.WaitReady(ctx, tolerated(len(l.w.Nodes))); err != nil {
 		l.t.Fatal(err)

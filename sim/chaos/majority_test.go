@@ -3,7 +3,6 @@
 package chaos
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"strings"
@@ -24,14 +23,7 @@ func TestWithoutAMajorityTheNetworkSaysSo(t *testing.T) {
 	}
 	ask := func(limit time.Duration, args ...string) Output {
 		t.Helper()
-		begin := time.Now()
-		ctx, cancel := context.WithTimeout(t.Context(), soon)
-		defer cancel()
-		out, err := l.w.CLI(ctx, left.Address(), nil, args...)
-		if took := time.Since(begin); err != nil || took > limit {
-			t.Errorf("%v took %v: %v", args, took, err)
-		}
-		return out
+		return promptly(t, limit, func() Output { return try(t, l.w, left.Address(), "", args...) })
 	}
 	missing := "voters of the meta group cannot be reached: n1, n3"
 	l.until("the network says that it has no majority", soon, func() bool {
@@ -60,7 +52,5 @@ func TestWithoutAMajorityTheNetworkSaysSo(t *testing.T) {
 	}
 	l.gives(socket, `["y"]`, `"Do this String: y"`)
 	ready(l) // that call needed one partition; the other may still be electing its leader
-	if out := ask(5*time.Second, "network"); out.Code != 0 {
-		t.Errorf("with all nodes again: exit %d: %s", out.Code, out.Stderr)
-	}
+	l.until("the network to report a quorum again", soon, func() bool { return ask(5*time.Second, "network").Code == 0 })
 }

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/sim/chaos/ports"
+	"github.com/elasticcode/flow/internal/testports"
 )
 
 // Network is a set of node processes on loopback, with their data below one
@@ -56,7 +56,7 @@ func (w *Network) Add(name string, flags ...string) (*Node, error) {
 	}
 	if w.Within == nil {
 		var err error
-		if port, err = ports.Reserve(host); err != nil {
+		if port, err = testports.Reserve(host); err != nil {
 			return nil, err
 		}
 	}

@@ -27,6 +27,7 @@ type Node struct {
 	Known string // the others reach it there
 	Port  int
 	Flags []string // besides --name, --data, --bind, --advertise, --port, --runtime
+	Env   []string // further environment variables, as NAME=VALUE
 	// Discover: the node is told neither its data directory nor whom to join,
 	// and finds both in the runtime directory.
 	Discover bool
@@ -64,7 +65,7 @@ func (n *Node) Start() error {
 		program, args = n.net.Within(n.index, program, args...)
 	}
 	cmd := exec.Command(program, args...)
-	cmd.Env = append(os.Environ(), "XDG_DATA_HOME="+n.net.Dir)
+	cmd.Env = append(append(os.Environ(), "XDG_DATA_HOME="+n.net.Dir), n.Env...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if n.Disk != nil {
@@ -171,14 +172,14 @@ func (n *Node) end(s syscall.Signal) {
 	_ = cmd.Process.Signal(s)
 	select {
 	case <-exited:
-	case <-time.After(30 * time.Second):
+	case <-time.After(2 * time.Minute):
 		_ = cmd.Process.Kill()
 		<-exited
 	}
 }
 
 // leftovers is the longest that the children of a killed node may write.
-const leftovers = 20 * time.Second
+const leftovers = 2 * time.Minute
 
 // Wipe removes the data of a node that does not run. What the node had started ends a
 // moment after a node that was killed, and may write until then.

@@ -13,13 +13,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 )
 
 // startNode runs bin/node to its end, which must come soon.
 func startNode(t *testing.T, env []string, args ...string) (stderr string, code int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(bin(t), "node"), args...)
 	cmd.Env = append(os.Environ(), env...)

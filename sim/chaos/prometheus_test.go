@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"go.yaml.in/yaml/v3"
 )
 
@@ -46,6 +47,13 @@ func TestThePrometheusExampleScrapesADefaultNetwork(t *testing.T) {
 	l := labOn(t, mustStart(t, 1), "")
 	l.cli("add", "sink", "results", "--to", t.TempDir())
 	l.cli("add", "processor", "-n", "echo", "--builtin-echo")
+	kafka, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "orders"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(kafka.Close)
+	l.cli("add", "source", "orders", "--broker", "kafka://"+kafka.ListenAddrs()[0], "--from", "orders", "--to", "shop.ship")
+	newBackupStore(t).setUp(l)
 	l.cli("add", "user", "-n", "prometheus", "--service")
 	l.cli("add", "privilege", "-u", "prometheus", "-n", "READ_NODE")
 	node, job := l.w.Nodes[0], example.Jobs[0]
@@ -81,7 +89,8 @@ func TestThePrometheusExampleScrapesADefaultNetwork(t *testing.T) {
 		if status, metrics = scrape(files[job.Authorization.CredentialsFile]); status != http.StatusOK {
 			t.Fatalf("the example's scrape got status %d: %s", status, metrics)
 		}
-		return strings.Contains(metrics, `processor="echo",state=`)
+		return strings.Contains(metrics, `processor="echo",state=`) && strings.Contains(metrics, "\nflow_source_lag{") &&
+			strings.Contains(metrics, "\nflow_backup_lag_seconds ")
 	})
 	for _, name := range regexp.MustCompile(`flow_\w+`).FindAllString(string(read(dir, example.RuleFiles[0])), -1) {
 		if !strings.Contains(metrics, "\n"+name+" ") && !strings.Contains(metrics, "\n"+name+"{") {

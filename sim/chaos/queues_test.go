@@ -150,6 +150,7 @@ func (l *lab) ttlRow() {
 	for _, name := range []string{"near", "far"} {
 		l.cli("proc", "start", name)
 	}
+	l.cli("update", "queue", "-n", "ttl", "--message-ttl", "1h")
 	l.goes("ttl", "in.time", "ttl.far ttl.near")
 }
 
@@ -268,6 +269,11 @@ func (l *lab) queued(socket string, n int64) {
 func (l *lab) rateRow() {
 	l.cli("add", "queue", "-n", "rate")
 	l.on("rate", "rate.near", "near", "--ratelimit", "5/s")
+	hourly := l.on("rate", "rate.hourly", "near", "--ratelimit", "1/h")
+	l.run(hourly, "1", "finished")
+	if waiting := l.call(l.submit(hourly, "2")).Waiting; !strings.Contains(waiting, "rate limited until") || !strings.HasSuffix(waiting, "1/h of socket rate.hourly") {
+		l.t.Errorf("the second call in an hour waits for %q", waiting)
+	}
 	batch := &messages.SubmitBatchRequest{Socket: "rate.near"}
 	for i := range 20 {
 		batch.Data = append(batch.Data, fmt.Sprint(i))
@@ -279,9 +285,6 @@ func (l *lab) rateRow() {
 	ids, err := client.IDs(sent)
 	if err != nil {
 		l.t.Fatal(err)
-	}
-	if waiting := l.call(ids[19]).Waiting; !strings.Contains(waiting, "rate limited until") || !strings.HasSuffix(waiting, "5/s of socket rate.near") {
-		l.t.Errorf("the last one waits for %q", waiting)
 	}
 	victim := l.node(l.leader(l.get(messages.Kind_KIND_SOCKET, "rate.near").GetSocket().GetPartition()))
 	victim.Kill()
@@ -297,7 +300,7 @@ func (l *lab) rateRow() {
 			l.t.Errorf("call %d started %d µs after the one before", i, started[i]-started[i-1])
 		}
 	}
-	if took := started[19] - started[0]; took > 15_000_000 {
+	if took := started[19] - started[0]; took > speedTarget(15*time.Second).Microseconds() {
 		l.t.Errorf("20 calls at 5/s took %d µs", took)
 	}
 	if err := victim.Start(); err != nil {

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 )
 
 // shellBlock matches a fenced block of commands, which may be indented in a numbered step.
@@ -40,7 +39,7 @@ func runbook(t *testing.T, section string, words ...string) (commands []string) 
 // typeIn runs a shell command as an operator on the network's first node would.
 func typeIn(t *testing.T, w *Network, command string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	out, err := shellAt(ctx, w, command).CombinedOutput()
 	if err != nil {

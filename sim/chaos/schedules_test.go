@@ -3,7 +3,7 @@
 package chaos
 
 import (
-	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -84,10 +84,7 @@ func (l *lab) killLeader(group uint32) outage {
 	victim := l.node(l.leader(group))
 	o := outage{from: time.Now().UnixMicro()}
 	victim.Kill()
-	l.until("another leader", soon, func() bool {
-		name := l.leader(group)
-		return name != "" && name != victim.Name
-	})
+	l.until("another leader", soon, func() bool { return l.leader(group) != victim.Name })
 	o.to = time.Now().UnixMicro()
 	if err := victim.Start(); err != nil {
 		l.t.Fatal(err)
@@ -96,19 +93,19 @@ func (l *lab) killLeader(group uint32) outage {
 	return o
 }
 
-func (l *lab) leader(group uint32) string {
-	ctx, cancel := context.WithTimeout(l.t.Context(), 2*time.Second)
-	defer cancel()
-	info, err := l.c.Network(ctx)
-	if err != nil {
-		return ""
-	}
-	for _, g := range info.GetGroups() {
-		if g.GetGroup() == group {
-			return g.GetLeader()
+// leader waits until a group has a leader, and returns its name.
+func (l *lab) leader(group uint32) (name string) {
+	l.t.Helper()
+	l.until(fmt.Sprint("a leader of group ", group), soon, func() bool {
+		info, _ := l.c.Network(l.t.Context()) // a node may be down
+		for _, g := range info.GetGroups() {
+			if g.GetGroup() == group {
+				name = g.GetLeader()
+			}
 		}
-	}
-	return ""
+		return name != ""
+	})
+	return name
 }
 
 func (o outage) covers(nominal int64) bool {

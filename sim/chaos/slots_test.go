@@ -45,29 +45,26 @@ func (l *lab) slots(processor string, want int, cpus map[string]int) (on map[str
 
 // TestConcurrencyIsTheNumberOfSlots is row 17 of the acceptance table.
 func TestConcurrencyIsTheNumberOfSlots(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
 	cpus := map[string]int{"five": 5, "four": 4}
 	w, repository := startedOn(t, cpus, "five", "four")
 	l := labOn(t, w, repository)
-	l.processor("p", "--concurrency", "7")
+	l.commit(repository, "held.py", waitsForFile)
+	l.cli("add", "processor", "-n", "p", "-g", repository, "-m", "held", "--concurrency", "7")
 	on := l.slots("p", 7, cpus)
 	if on["five"] < 3 || on["four"] < 3 {
 		t.Errorf("7 slots are placed %v, want 4 and 3", on)
 	}
-	id := l.socket("p", "sleep_for")
-	var ids []string
+	socket, calls := l.socket("p", "until"), map[string]latch{}
 	for range 7 {
-		ids = append(ids, l.submit(id, "2"))
+		held := newLatch(t, w)
+		calls[l.submit(socket, held.argument())] = held
+		held.awaitStart()
 	}
-	l.until("seven calls to run at once", soon, func() bool {
-		r, err := l.c.ListCalls(ctx, &messages.ListCallsRequest{Socket: id, States: []string{"running"}})
-		return err == nil && r.GetTotal() == 7
-	})
 	l.cli("update", "processor", "-n", "p", "--concurrency", "5")
-	for _, id := range ids {
-		if call := l.ended(id, "finished"); call.GetAttempts() != 1 {
-			t.Errorf("call %s took %d attempts: %v", id, call.GetAttempts(), call.GetEvents())
+	for id, held := range calls {
+		held.open()
+		if call := l.ended(id, "finished"); call.GetResult() != "1" {
+			t.Errorf("call %s started %s times: %v", id, call.GetResult(), call.GetEvents())
 		}
 	}
 	l.slots("p", 5, cpus)
@@ -81,7 +78,7 @@ func TestConcurrencyIsTheNumberOfSlots(t *testing.T) {
 // startedOn gives a running network whose nodes have so many CPUs.
 func startedOn(t *testing.T, cpus map[string]int, names ...string) (*Network, string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), soon)
 	defer cancel()
 	dir := t.TempDir()
 	repository, err := MakeRepository(ctx, "../../examples/processors", filepath.Join(dir, "repository"))
@@ -147,7 +144,7 @@ func TestSlotsOfADeadNodeMove(t *testing.T) {
 func (l *lab) slotsMove(dead string, slots map[string]int) {
 	l.t.Helper()
 	begin := time.Now()
-	l.until(fmt.Sprintf("slots %v off %s", slots, dead), gone, func() bool {
+	l.until(fmt.Sprintf("slots %v off %s", slots, dead), speedTarget(gone), func() bool {
 		for _, d := range l.list(messages.Kind_KIND_DEPLOYMENT, "") {
 			if d.GetStatus() == "building" {
 				l.t.Errorf("deployment %s is building (%s): its environment was not prepared beforehand", d.GetName(), d.GetMessage())
@@ -170,10 +167,11 @@ func (l *lab) slotsMove(dead string, slots map[string]int) {
 }
 
 // version is a module whose answers tell which commit it is of.
-const version = `import os, time
-
-def which(seconds=0):
+const version = waitsForFile + `
+def which(seconds=0, path=None):
     time.sleep(seconds)
+    if path and until(path) > 1:
+        raise RuntimeError("the call started again")
     return %d
 `
 
@@ -215,17 +213,22 @@ func TestProcessorsAreStoppedPausedAndUpdated(t *testing.T) {
 	l.cli("add", "processor", "-n", "v", "-g", l.repository, "-m", "version", "--concurrency", "2")
 	which := l.socket("v", "which")
 	l.gives(which, "", "1")
+	begin := func(l *lab) (id string, held latch) {
+		held = newLatch(l.t, l.w)
+		id = l.submit(which, `{"path": `+held.argument()+`}`)
+		held.awaitStart()
+		return id, held
+	}
 
 	for _, hold := range []struct{ action, status, again string }{{"pause", "paused", "resume"}, {"stop", "stopped", "start"}} {
 		t.Run(hold.action, func(t *testing.T) {
 			l := l.in(t)
-			running := l.running(which, "1")
+			running, held := begin(l)
 			l.cli("proc", hold.action, "v")
+			held.open()
 			l.processorIs("v", hold.status)
 			waiting := l.submit(which, "0")
-			if call := l.ended(running.GetId(), "finished"); call.GetAttempts() != 1 {
-				t.Errorf("the call that ran took %d attempts: %v", call.GetAttempts(), call.GetEvents())
-			}
+			l.ended(running, "finished")
 			if call := l.call(waiting); call.GetState() != "queued" || !strings.Contains(call.GetWaiting(), hold.status) {
 				t.Errorf("the call that came then is %s and waits for %q", call.GetState(), call.GetWaiting())
 			}
@@ -238,14 +241,15 @@ func TestProcessorsAreStoppedPausedAndUpdated(t *testing.T) {
 	}
 	t.Run("restart reads the branch again", func(t *testing.T) {
 		l := l.in(t)
-		old := l.running(which, "2")
+		old, held := begin(l)
 		module(2)
 		l.gives(which, "", "1") // nobody has said so yet
 		l.cli("proc", "restart", "v")
+		held.open()
 		l.updated("v")
 		l.gives(which, "", "2")
-		if call := l.ended(old.GetId(), "finished"); call.GetResult() != "1" || call.GetAttempts() != 1 {
-			t.Errorf("the call that ran on the old commit gave %s after %d attempts", call.GetResult(), call.GetAttempts())
+		if call := l.ended(old, "finished"); call.GetResult() != "1" {
+			t.Errorf("the call that ran on the old commit returned %s", call.GetResult())
 		}
 	})
 	t.Run("restart without a new commit gives new workers", func(t *testing.T) {

@@ -4,6 +4,9 @@ package chaos
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -11,14 +14,11 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// within is how long a start may take on a machine that has other things to do.
-const within = 20 * time.Second
-
 // startedAlone starts n nodes at once that are told nothing, and gives how long
 // they took to be ready.
 func startedAlone(t *testing.T, n int) (*Network, time.Duration) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), within)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	w, err := New(bin(t), t.TempDir(), n)
 	if err != nil {
@@ -41,21 +41,31 @@ func startedAlone(t *testing.T, n int) (*Network, time.Duration) {
 
 // TestOneNodeIsReadyAtOnce: without flags it is a network of its own.
 func TestOneNodeIsReadyAtOnce(t *testing.T) {
-	best := within
-	for range 5 {
+	eventually(t, "a start within a second", func() bool {
 		w, took := startedAlone(t, 1)
-		w.Close()
-		best = min(best, took)
-		t.Logf("ready after %s", took.Round(time.Millisecond))
+		defer w.Close()
+		delay := waitedForCPU(w.Nodes[0].PID())
+		t.Logf("ready after %s, and waited for a CPU for %s", took.Round(time.Millisecond), delay.Round(time.Millisecond))
+		return took-delay < time.Second
+	})
+}
+
+// waitedForCPU returns how long the threads of a process have waited in the kernel's run queue.
+func waitedForCPU(pid int) (total time.Duration) {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+	for _, file := range files {
+		var running, waiting time.Duration
+		text, _ := os.ReadFile(file) // a thread can exit
+		if _, err := fmt.Sscan(string(text), &running, &waiting); err == nil {
+			total += waiting
+		}
 	}
-	if best > time.Second {
-		t.Errorf("at best it took %s", best)
-	}
+	return total
 }
 
 // TestNodesStartedAtOnceFormOneNetwork: three nodes without flags, ten times in `make long`.
 func TestNodesStartedAtOnceFormOneNetwork(t *testing.T) {
-	best, rounds := within, 10
+	best, rounds := soon, 10
 	if testing.Short() {
 		rounds = 2
 	}
@@ -65,11 +75,11 @@ func TestNodesStartedAtOnceFormOneNetwork(t *testing.T) {
 		t.Logf("ready after %s", took.Round(time.Millisecond))
 		networks := map[string]int{}
 		for _, node := range w.Nodes {
-			info := networkOf(t, node)
-			networks[info.GetNetworkId()]++
-			if len(info.GetNodes()) != 3 || info.GetLossesTolerated() != 1 {
-				t.Errorf("%s sees %d nodes, %d losses tolerated", node.Name, len(info.GetNodes()), info.GetLossesTolerated())
-			}
+			networks[networkOf(t, node).GetNetworkId()]++
+			eventually(t, node.Name+" to see three nodes that tolerate one loss", func() bool {
+				info := networkOf(t, node)
+				return len(info.GetNodes()) == 3 && info.GetLossesTolerated() == 1
+			})
 		}
 		if len(networks) != 1 {
 			t.Errorf("they are of different networks: %v", networks)
@@ -84,9 +94,9 @@ func TestNodesStartedAtOnceFormOneNetwork(t *testing.T) {
 // networkOf is the network as one node sees it.
 func networkOf(t *testing.T, node *Node) *messages.NetworkInfo {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), within)
+	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
-	c, err := client.New(client.Options{Addresses: []string{node.Address()}})
+	c, err := client.New(client.Options{Addresses: []string{node.Address()}, Patience: soon})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -102,5 +102,6 @@ func (l *lab) arraySurvives() {
 		l.t.Fatalf("the restored server does not hold the blob %q", hash)
 	}
 	l.run("model.Model.delete", `["m"]`, "finished")
-	l.until("the blob to be deleted", 3*soon, func() bool { return !hasFile(l.w.Nodes[0]) })
+	// A blob whose write was repeated, as can happen on a busy machine, stays for ValueKept.
+	l.until("the blob to be deleted", messages.ValueKept+soon, func() bool { return !hasFile(l.w.Nodes[0]) })
 }

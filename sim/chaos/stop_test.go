@@ -13,16 +13,17 @@ import (
 // leaves to others; --stop-grace is how long a running call may go on.
 func TestANodeThatStopsSaysWhatItDoes(t *testing.T) {
 	l := newLab(t, 1, "--stop-grace", "700ms")
-	l.processor("p")
-	socket := l.socket("p", "sleep_for")
-	id := l.submit(socket, `[30]`)
-	l.until("the call runs", soon, func() bool { return l.call(id).GetState() == "running" })
+	l.commit(l.repository, "held.py", waitsForFile)
+	l.cli("spawn", "-g", l.repository, "-m", "held")
+	held := newLatch(t, l.w) // it never opens, so only the grace period can end the call
+	l.submit("held.until", held.argument())
+	held.awaitStart()
 	n := l.w.Nodes[0]
 	begin := time.Now()
 	if err := n.Stop(); err != nil {
 		t.Errorf("it ended with %v", err)
 	}
-	if took := time.Since(begin); took < 700*time.Millisecond || took > 10*time.Second {
+	if took := time.Since(begin); took < 700*time.Millisecond || took > speedTarget(10*time.Second) {
 		t.Errorf("it took %v", took)
 	}
 	log, err := os.ReadFile(n.LogFile())

@@ -16,21 +16,21 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"github.com/elasticcode/flow/internal/testports"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/sim/chaos/ports"
 )
 
-// TestReadmeAndTutorialWorkAsShown follows each page from top to bottom in one bash process.
+// TestPagesWorkAsShown follows each page from top to bottom in one bash process.
 //
 // A code block that starts with a comment such as "# shop.py" or "// shop.ts" is saved as that file.
 // In a console block, a line that starts with "$ " is a command, and the lines below it must appear
 // in its output, in order. In those lines, "..." matches any text. A command must succeed, unless its
-// shown output starts with "Error". Other blocks are ignored.
-func TestReadmeAndTutorialWorkAsShown(t *testing.T) {
-	for _, page := range []string{"README.md", "docs/start.md", "docs/guides/actors.md", "docs/guides/durable-functions.md", "docs/guides/generators.md",
-		"docs/guides/expressions.md", "docs/guides/connections.md", "docs/guides/batching.md"} {
+// shown output starts with "Error". Other blocks are ignored. readme_test.go follows the README, and
+// covers the sh blocks of the README and the tutorial.
+func TestPagesWorkAsShown(t *testing.T) {
+	for _, page := range []string{"docs/start.md", "docs/guides/actors.md", "docs/guides/durable-functions.md", "docs/guides/generators.md",
+		"docs/guides/expressions.md", "docs/guides/connections.md", "docs/guides/batching.md", "docs/guides/conversations.md", "docs/guides/deploying-safely.md", "docs/guides/data-flow.md"} {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			newPageShell(t).followPage(page)
@@ -107,7 +107,7 @@ func newPageShell(t *testing.T) *pageShell {
 	}
 
 	// The timeout only stops a command that hangs.
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 5*soon)
 	bash := exec.CommandContext(ctx, "bash")
 	bash.Dir = filepath.Join(home, "work")
 	for _, variable := range os.Environ() {
@@ -154,7 +154,7 @@ func (s *pageShell) follow(command, shown string) {
 	defer cancel()
 	switch {
 	case command == "flow-node &":
-		port, err := ports.Reserve(loopback)
+		port, err := testports.Reserve(loopback)
 		succeeds(s.t, err)
 		s.ports[port] = true
 		s.api = cmp.Or(s.api, fmt.Sprintf("%s:%d", loopback, port))
@@ -163,13 +163,13 @@ func (s *pageShell) follow(command, shown string) {
 		succeeds(s.t, Until(ctx, "the node to be ready", func() bool { _, ready := node.Ready(); return ready }))
 		// A new network is ready just before it gets its feature level.
 		succeeds(s.t, Until(ctx, "the feature level to rise", func() bool { return networkOf(s.t, node).FeatureLevel == messages.FeatureLevel }))
-	case command == "flowcli dev &":
-		s.check(": >~/dev.log; command flowcli dev >~/dev.log 2>&1 &", shown) // not the shell function, so that $! is flowcli
+	case command == "flowcli dev &", command == "flowcli dev --replace &":
+		s.check(": >~/dev.log; >~/dev.log 2>&1 command "+command, shown) // not the shell function, so that $! is flowcli
 		var output string
 		if err := Until(ctx, "the first deployment", func() bool { output, _ = s.run("cat ~/dev.log"); return strings.Contains(output, "Watching") }); err != nil {
 			s.t.Fatalf("%s: %v\n%s", command, err, output)
 		}
-	case command == "flowcli status", strings.HasPrefix(command, `flowcli sql "select result`): // The pages tell the reader to wait.
+	case command == "flowcli status", command == "flowcli explain processor orders", strings.HasPrefix(command, `flowcli sql "select result`): // The pages tell the reader to wait.
 		var output string
 		if err := Until(ctx, "the shown output", func() bool { output, _ = s.run(command); return containsShown(output, shown) }); err != nil {
 			s.t.Fatalf("%s: %v\n%s", command, err, output)

@@ -74,28 +74,15 @@ func (f *fleet) status(n *Node) string {
 	return ""
 }
 
-// waitsForFile is a function that runs until the test creates a file.
-const waitsForFile = `import os, time
-from elasticcode import this_call
-
-def until(path):
-    open(path + ".started", "w").close()
-    while not os.path.exists(path):
-        time.sleep(0.02)
-    return this_call().attempt
-`
-
 // hold starts a call that runs until release is called. It returns the call's node.
-func (f *fleet) hold(name string) (node *Node, release func() *messages.CallInfo) {
+func (f *fleet) hold() (node *Node, release func() *messages.CallInfo) {
 	f.t.Helper()
-	path := filepath.Join(f.w.Dir, name)
-	id := f.submit("held.until", fmt.Sprintf("%q", path))
-	f.until("the function to start", soon, func() bool { _, err := os.Stat(path + ".started"); return err == nil })
+	held := newLatch(f.t, f.w)
+	id := f.submit("held.until", held.argument())
+	held.awaitStart()
 	at := f.call(id).GetNode()
 	return f.pool.Nodes[slices.IndexFunc(f.pool.Nodes, func(n *Node) bool { return n.Name == at })], func() *messages.CallInfo {
-		if err := os.WriteFile(path, nil, 0o644); err != nil {
-			f.t.Fatal(err)
-		}
+		held.open()
 		return f.ended(id, "finished")
 	}
 }
@@ -106,7 +93,7 @@ func TestWorkerNodesComeAndGo(t *testing.T) {
 		size = 4
 	}
 	f := newFleet(t, 3)
-	f.join(size / 2)
+	f.join(size/2, "--stop-grace", "30m") // the test decides when the call on a stopping node completes
 	f.commit(f.repository, "held.py", waitsForFile)
 	f.cli("spawn", "-g", f.repository, "-m", "held")
 	f.processor("p", "--concurrency", fmt.Sprint(size), spread(1))
@@ -125,21 +112,21 @@ func TestWorkerNodesComeAndGo(t *testing.T) {
 	}
 
 	// Neither a join nor a graceful leave repeats an attempt.
-	node, release := f.hold("graceful")
+	node, release := f.hold()
 	f.join(size - size/2)
 	goesOn("the joins")
 	stopped := make(chan error, 1)
 	go func() { stopped <- node.Stop() }()
 	f.until("the stopping node to lose its slots", soon, func() bool { return f.status(node) == "down" })
 	if call := release(); call.GetResult() != "1" {
-		t.Errorf("the call on the stopping node finished in attempt %s", call.GetResult())
+		t.Errorf("the call on the stopping node started %s times", call.GetResult())
 	}
 	if err := <-stopped; err != nil || f.status(node) != "" {
 		t.Errorf("the node exited with %v, and its status is %q", err, f.status(node))
 	}
 	goesOn("SIGTERM")
 
-	node, release = f.hold("killed")
+	node, release = f.hold()
 	node.Kill()
 	if call := release(); call.GetResult() == "1" {
 		t.Error("the call finished in the attempt that was killed")
@@ -210,7 +197,7 @@ func TestCopyOfAWorkerNodeLeavesTheOriginalItsCall(t *testing.T) {
 	}
 	f.commit(f.repository, "held.py", waitsForFile)
 	f.cli("spawn", "-g", f.repository, "-m", "held")
-	_, release := f.hold("call")
+	_, release := f.hold()
 
 	second := startCopy("second")
 	f.until("the copy to join", soon, func() bool { return f.status(second) == "up" })
@@ -224,7 +211,7 @@ func TestCopyOfAWorkerNodeLeavesTheOriginalItsCall(t *testing.T) {
 	namesake := startCopy("namesake", "--name", original.Name)
 	f.until("the name to be refused", soon, func() bool { return strings.Contains(readLog(t, namesake), "which is still stopping") })
 	if call := release(); call.GetResult() != "1" {
-		t.Errorf("the call finished in attempt %s", call.GetResult())
+		t.Errorf("the call started %s times", call.GetResult())
 	}
 	f.until("the copy to get the name", soon, func() bool { _, ok := namesake.Ready(); return ok })
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
@@ -22,7 +23,7 @@ func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
 
 	t.Run("exceptions are tried again, later each time", func(t *testing.T) {
 		l := l.in(t)
-		call := l.run(l.socket("p", "fail"), `"of course"`, "failed")
+		call := l.runWithoutRelease(l.socket("p", "fail"), `"of course"`, "failed")
 		if e := call.GetError(); e.GetType() != "ValueError" || e.GetMessage() != "of course" || !strings.Contains(e.GetTraceback(), "in fail") {
 			t.Errorf("it failed with %v", e)
 		}
@@ -30,10 +31,23 @@ func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
 			t.Errorf("%d attempts, %d tries, %d crashes; want 3, 3, 0", call.GetAttempts(), call.GetTries(), call.GetCrashes())
 		}
 		began := times(call, "prerun")
-		if len(began) != 3 || began[1]-began[0] < 200_000 || began[2]-began[1] < 400_000 || began[2]-began[1] > 2_000_000 {
+		if len(began) != 3 || began[1]-began[0] < 200_000 || began[2]-began[1] < 400_000 {
 			t.Errorf("attempts began at %v microseconds, want 200 and 400 milliseconds between them", began)
 		}
-		l.gives(l.socket("p", "succeed_at"), "3", "3") // FLOW_ATTEMPT, as the code sees it
+		delay := 200 * time.Millisecond
+		for _, e := range call.GetEvents() {
+			if e.GetName() != "retry" {
+				continue
+			}
+			text, _, _ := strings.Cut(strings.TrimPrefix(e.GetNote(), "in "), ":")
+			if got, err := time.ParseDuration(text); err != nil || got < delay || got > 2*delay {
+				t.Errorf("a retry has the note %q, want a delay of %v plus up to 100%% of jitter", e.GetNote(), delay)
+			}
+			delay *= 2
+		}
+		if got := l.runWithoutRelease(l.socket("p", "succeed_at"), "3", "finished").GetResult(); got != "3" {
+			t.Errorf("FLOW_ATTEMPT is %s in the third attempt", got)
+		}
 	})
 	t.Run("a worker that exits", func(t *testing.T) {
 		l := l.in(t)
@@ -44,7 +58,7 @@ func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
 		if begun(call) != 3 || call.GetCrashes() != 3 || call.GetTries() != 0 {
 			t.Errorf("%d attempts, %d crashes, %d tries; want 3, 3, 0", call.GetAttempts(), call.GetCrashes(), call.GetTries())
 		}
-		call = l.run(l.socket("p", "exit_once"), "", "finished")
+		call = l.runWithoutRelease(l.socket("p", "exit_once"), "", "finished")
 		if call.GetResult() != `"survived"` || begun(call) != 2 || call.GetCrashes() != 1 {
 			t.Errorf("exit_once gives %s after %d attempts, %d crashes", call.GetResult(), call.GetAttempts(), call.GetCrashes())
 		}
@@ -59,7 +73,7 @@ func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
 			t.Errorf("%d attempts, %d tries, %d crashes; want 3, 3, 0", call.GetAttempts(), call.GetTries(), call.GetCrashes())
 		}
 		l.cli("update", "processor", "-n", "p", "--timelimit", "1")
-		call = l.run(l.socket("p", "hang_once"), "", "finished") // the processor's limit
+		call = l.runWithoutRelease(l.socket("p", "hang_once"), "", "finished") // the processor's limit
 		if call.GetResult() != `"survived"` || begun(call) != 2 || call.GetTries() != 1 {
 			t.Errorf("hang_once gives %s after %d attempts, %d tries", call.GetResult(), call.GetAttempts(), call.GetTries())
 		}
@@ -81,7 +95,7 @@ func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
 		if e := call.GetError(); e.GetType() != "bad_result" || !strings.Contains(e.GetMessage(), "not_json: result[1] is of type set") {
 			t.Errorf("it failed with %v", e)
 		}
-		if call.GetAttempts() != 1 {
+		if begun(call) != 1 {
 			t.Errorf("it was tried %d times, and cannot do better", call.GetAttempts())
 		}
 	})
@@ -148,6 +162,31 @@ func begun(call *messages.CallInfo) uint32 {
 	return n
 }
 
+// runWithoutRelease is run for a function that depends on its attempt number. It submits another call
+// if a busy node has returned a lease, because that uses up a number.
+func (l *lab) runWithoutRelease(socket, data, state string) (call *messages.CallInfo) {
+	l.t.Helper()
+	l.until("a call whose attempts all start", soon, func() bool {
+		call = l.run(socket, data, state)
+		return begun(call) == call.GetAttempts()
+	})
+	return call
+}
+
+// familyCode has the functions of TestWhateverDiesNothingIsLeft. hang_once hangs only the first time
+// that it starts.
+const familyCode = `import os
+from pyfi.processors import sample
+
+def leave_family():
+    return sample.leave_family()
+
+def hang_once(path):
+    if not os.path.exists(path + ".started"):
+        open(path + ".started", "w").close()
+        sample.hang()
+`
+
 // family runs leave_family on a worker, and gives the processes that it left, and its node.
 func (l *lab) family(socket string) (pids []int, node string) {
 	l.t.Helper()
@@ -167,7 +206,10 @@ func (l *lab) hangs(hang, family string) (call *messages.CallInfo, pids []int) {
 	l.t.Helper()
 	for {
 		pids, node := l.family(family)
-		call := l.running(hang, "")
+		held := newLatch(l.t, l.w)
+		id := l.submit(hang, held.argument())
+		held.awaitStart()
+		call := l.call(id)
 		if call.GetNode() == node {
 			return call, pids
 		}
@@ -181,7 +223,8 @@ func (l *lab) hangs(hang, family string) (call *messages.CallInfo, pids []int) {
 // call and with descendants that are hard to find.
 func TestWhateverDiesNothingIsLeft(t *testing.T) {
 	l := newLab(t, 3, "--cpus", "1")
-	l.processor("p", "--concurrency", "1")
+	l.commit(l.repository, "family.py", familyCode)
+	l.cli("add", "processor", "-n", "p", "-g", l.repository, "-m", "family", "--concurrency", "1")
 	family, hang := l.socket("p", "leave_family"), l.socket("p", "hang_once")
 
 	// dies shows one death: the call that ran is charged with it and tried again.

@@ -141,7 +141,7 @@ func submit(ctx context.Context, c *client.Client, a standin.Action, key string)
 	}
 	twin.Note("submitting " + key)
 	if a.Verb == standin.Submit {
-		r, err := c.Submit(ctx, &messages.RunRequest{Socket: a.Target, Data: &data[0], Id: key, Delay: a.Delay, WaitFull: true})
+		r, err := c.Submit(ctx, &messages.RunRequest{Socket: a.Target, Data: &data[0], Id: key, Delay: a.Delay, Tags: a.Tags, WaitFull: true})
 		if err != nil {
 			twin.Note(fmt.Sprintf("unknown %s %v", key, kind(err)))
 			return nil
@@ -173,17 +173,27 @@ func steer(ctx context.Context, c *client.Client, a standin.Action, id string) {
 	ctx, cancel := context.WithTimeout(ctx, steerTimeout)
 	defer cancel()
 	var err error
+	data := strconv.Quote(a.Answer)
+	answer := &messages.AnswerRequest{Id: id, Event: a.Target, AnswerId: a.Answer, Data: &data}
 	switch a.Verb {
 	case standin.Deploy:
-		_, err = c.Update(ctx, &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: a.Target, Fields: []string{"processor.commit"},
+		_, err = c.Update(ctx, &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: a.Target, Fields: []string{"processor.commit"}, SkipCanary: true,
 			Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Commit: standin.Commit(rand.IntN(1e6))}}}})
+	case standin.Canary:
+		p := &messages.Processor{Commit: standin.CanaryCommit(rand.Uint64(), a.Broken), Canary: standin.CanarySetting}
+		err = deployCanary(ctx, c, a.Target, p)
+	case standin.Rollback:
+		_, err = c.Control(ctx, a.Target, "rollback")
 	case standin.Cancel:
 		_, err = c.Cancel(ctx, id, "cancelled by the sender")
 	case standin.ForceCancel:
 		_, err = c.ForceCancel(ctx, id, "cancelled by the sender")
 	case standin.Answer:
-		data := strconv.Quote(a.Answer)
-		_, err = c.Answer(ctx, &messages.AnswerRequest{Id: id, Event: a.Target, AnswerId: a.Answer, Data: &data})
+		_, err = c.Answer(ctx, answer)
+	case standin.Ask:
+		_, err = c.AskEvent(ctx, answer)
+	case standin.AnswerAll:
+		err = c.AnswerSocket(ctx, &messages.AnswerSocketRequest{Socket: a.Socket, Tags: a.Tags, Event: a.Target, AnswerId: a.Answer, Data: &data})
 	case standin.Pause:
 		_, err = c.PauseWorkflow(ctx, id)
 	case standin.Resume:
@@ -192,6 +202,18 @@ func steer(ctx context.Context, c *client.Client, a standin.Action, id string) {
 		_, err = c.UpgradeCall(ctx, id, steerTimeout)
 	}
 	twin.Note(fmt.Sprintf("steered %s %s %s", a.Verb, dash(id), outcome("", err)))
+}
+
+// deployCanary names the processor's version. Otherwise a request that is sent again could deploy a
+// rejected commit twice.
+func deployCanary(ctx context.Context, c *client.Client, name string, p *messages.Processor) error {
+	before, err := c.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
+	if err != nil {
+		return err
+	}
+	_, err = c.Update(ctx, &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: name, Fields: []string{"processor.commit", "processor.canary"},
+		Expect: before.Object.Version, Object: &messages.Object{Spec: &messages.Object_Processor{Processor: p}}})
+	return err
 }
 
 // read waits for a call's items and its end. A pause may arrive after the request that resumes it,
@@ -203,7 +225,7 @@ func (l load) read(ctx context.Context, c *client.Client, socket, id string, pau
 		}
 		steer(ctx, c, standin.Action{Verb: standin.Resume}, id)
 	}
-	if socket == standin.Export {
+	if socket == standin.Export || socket == "shop.saga" {
 		readItems(ctx, c, id)
 	}
 	l.look(ctx, c, id)

@@ -24,7 +24,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/elasticcode/flow/sim/chaos/ports"
+	"github.com/elasticcode/flow/internal/testports"
 )
 
 const (
@@ -66,7 +66,7 @@ func (p *controlPlane) start() (err error) {
 	if p.dir, err = os.MkdirTemp("", "kubernetes"); err != nil {
 		return err
 	}
-	if p.port, err = ports.Reserve(loopback); err != nil {
+	if p.port, err = testports.Reserve(loopback); err != nil {
 		return err
 	}
 	if err := p.writeCredentials(); err != nil {

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/elasticcode/flow/sim/chaos/ports"
+	"github.com/elasticcode/flow/internal/testports"
 )
 
 // serveMetrics imitates the metrics of a worker node that has one worker, in the given state.
@@ -34,7 +34,7 @@ func TestScaleInRemovesIdlePodsFirst(t *testing.T) {
 		r.request("PATCH", "apps:deployments/flow-pool-default", fmt.Sprintf(`{"spec": {"replicas": %d}}`, count))
 		return r.await("worker", count, "v1")
 	}
-	port, err := ports.Reserve(loopback)
+	port, err := testports.Reserve(loopback)
 	r.must(err)
 	// The last pod does not respond.
 	var states sync.Map

@@ -11,9 +11,11 @@ import (
 func TestInvalidValuesAreRejected(t *testing.T) {
 	r := newRelease(t, "restricted")
 	for value, reason := range map[string]string{
-		"servers.storge=1Ti":                                  "storge",
-		"secret.create=false":                                 "secret",
-		"pools.gpu.maxReplica=9":                              "maxReplica",
+		"servers.storge=1Ti":     "storge",
+		"secret.create=false":    "secret",
+		"pools.gpu.maxReplica=9": "maxReplica",
+		"joinURL=flow.test":      "/joinURL",
+		"joinURL=https://flow.test,pools.gpu.restricted=true": "has no effect with joinURL",
 		"servers.replicas=three":                              "/servers/replicas",
 		"servers.storage=20GB":                                "/servers/storage",
 		"pools.gpu.cpus=0.5":                                  "/pools/gpu/cpus",
@@ -76,4 +78,16 @@ func TestPodsGetTheirAccountsAnnotationsAndVolumes(t *testing.T) {
 	if monitors := r.list("monitoring.coreos.com:servicemonitors?labelSelector=release%3Dprometheus"); len(monitors) != 1 {
 		t.Errorf("Prometheus would find %d ServiceMonitors", len(monitors))
 	}
+}
+
+func TestReleaseThatJoinsByURLRunsOnlyItsPools(t *testing.T) {
+	r := newRelease(t, "restricted")
+	r.upgrade("joinURL=https://flow.test/flow")
+	r.await("worker", 1, "v1")
+	if sets := r.list("apps:statefulsets"); len(sets) > 0 {
+		t.Errorf("the release has servers: %+v", sets)
+	}
+	r.upgrade()
+	r.await("server", 3, "v1")
+	r.refuses("cannot set joinURL", "joinURL=https://flow.test/flow")
 }

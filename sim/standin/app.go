@@ -116,6 +116,20 @@ func Sockets() []Socket {
 // Commit returns the hash of the nth deployment.
 func Commit(n int) string { return fmt.Sprintf("52%038d", n) }
 
+// CanarySetting is the canary of each commit that CanaryCommit returns.
+const CanarySetting = "50%,1s"
+
+// CanaryCommit returns a hash that is unique for n, and that Commit never returns.
+func CanaryCommit(n uint64, broken bool) string {
+	if broken {
+		return fmt.Sprintf("54%038d", n)
+	}
+	return fmt.Sprintf("53%038d", n)
+}
+
+// IsBroken reports whether the function step always fails in a commit.
+func IsBroken(commit string) bool { return strings.HasPrefix(commit, "54") }
+
 // Account is the state of an actor, and the result of each of its methods.
 type Account struct {
 	Balance int64 `json:"balance"`

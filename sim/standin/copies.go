@@ -17,8 +17,10 @@ func (a Attempt) AddCopies(kind messages.FunctionKind, store func(value []byte) 
 	withCopy := func(value []byte) []byte {
 		return fmt.Appendf(nil, "%s%s%s%s}", copyStart, store(value), valueStart, value)
 	}
-	for i := range a.Appends {
-		a.Appends[i].Checkpoint = withCopy(a.Appends[i].Checkpoint)
+	for i, one := range a.Appends {
+		if one.Checkpoint != nil {
+			a.Appends[i].Checkpoint = withCopy(one.Checkpoint)
+		}
 	}
 	if c := a.End.GetChanges(); len(c.GetState()) > 0 && !kind.Durable() {
 		c.State = withCopy(c.State)

@@ -18,6 +18,8 @@ type Step struct {
 	Args   []json.RawMessage `json:"args,omitempty"`   // if empty, a key and a hash of all that the round has seen
 	Count  int               `json:"count,omitempty"`  // the number of identical calls
 	Millis int64             `json:"millis,omitempty"` // a timeout or duration; for submit, the calls' delay
+	// If set, the calls are closures (steps of the function) with the name Target, and the turn emits an item for each.
+	Closure bool `json:"closure,omitempty"`
 }
 
 // The values of Step.Do.
@@ -28,6 +30,7 @@ const (
 	doRace     = "race"     // waits for calls and cancels them after a timeout
 	doSleep    = "sleep"    // waits for a timer
 	doEvent    = "event"    // waits for an event or a timeout
+	doAsk      = "ask"      // submits a call, answers it, asks it, and waits for the call and the reply
 	doContinue = "continue" // runs the remaining steps in a new round
 )
 
@@ -53,6 +56,9 @@ type instance struct {
 	inputs   []*messages.TurnInput // received, and not delivered yet
 	events   []*messages.TurnInput // delivered, and not consumed by a wait
 	orphans  []*messages.JournalRef
+	closures map[uint32][]byte      // by request: the result that the closure of an open step has captured
+	items    [][]byte               // of this turn
+	replies  []*messages.AskReply   // of the turn that is running
 	unread   []*messages.JournalRef // a cancellation that came after the round's end
 
 	escaped                uint32
@@ -61,7 +67,7 @@ type instance struct {
 }
 
 func newInstance(s *messages.Start) *instance {
-	return &instance{start: s, steps: Argument[[]Step](s.Arguments, 1)}
+	return &instance{start: s, closures: map[uint32][]byte{}, steps: Argument[[]Step](s.Arguments, 1)}
 }
 
 // Replay runs the committed turns of one round directly, without a cache or a journal, and returns
@@ -80,7 +86,7 @@ func Replay(turns []*messages.Start) (ends []*messages.Complete) {
 
 // run runs a turn as docs/internals/worker-protocol.md specifies.
 func (in *instance) run(t *messages.Turn) *messages.Complete {
-	in.turns, in.now, in.newWait = t.Number, t.Time, false
+	in.turns, in.now, in.newWait, in.replies = t.Number, t.Time, false, nil
 	if in.inputs = append(in.inputs, t.Inputs...); in.version() >= 2 {
 		slices.SortStableFunc(in.inputs, func(a, b *messages.TurnInput) int { return cmp.Compare(a.Time, b.Time) })
 	}
@@ -95,7 +101,8 @@ func (in *instance) run(t *messages.Turn) *messages.Complete {
 		end.Changes.Orphans = in.orphans
 	}
 	c := end.Changes
-	c.Runtime, c.Version = "standin", in.version()
+	c.Runtime, c.Version, c.Replies = "standin", in.version(), in.replies
+	c.Items, in.items = in.items, nil
 	c.Requests, in.sent = slices.Clone(in.requests[in.sent:]), len(in.requests)
 	for _, r := range c.Requests {
 		r.Awaited = slices.Contains(in.open, r.Number)
@@ -184,6 +191,7 @@ func (in *instance) deliver(input *messages.TurnInput) {
 
 func (in *instance) outcome(input *messages.TurnInput) {
 	failed := input.State == messages.CallState_FAILED || input.State == messages.CallState_EXPIRED
+	delete(in.closures, input.Request)
 	i := slices.Index(in.open, input.Request)
 	if i < 0 {
 		if failed {
@@ -229,6 +237,7 @@ func (in *instance) consume() {
 	i := slices.IndexFunc(in.events, func(e *messages.TurnInput) bool { return in.awaited != nil && e.Event == in.awaited.Event })
 	if i >= 0 {
 		in.observe(in.events[i].Event, string(in.events[i].Value))
+		in.reply(in.events[i])
 		in.events, in.awaited, in.deadline = slices.Delete(in.events, i, i+1), nil, 0
 	}
 }
@@ -236,14 +245,20 @@ func (in *instance) consume() {
 func (in *instance) begin(s Step) {
 	in.step = s
 	for range s.Count {
-		in.submit(s)
+		if s.Closure && in.version() >= 2 {
+			in.requestClosure(s)
+		} else {
+			in.submit(s)
+		}
 	}
 	switch s.Do {
 	case doRace, doSleep:
 		in.deadline = in.now + s.Millis*1000
 	case doEvent:
 		in.deadline, in.newWait = in.now+s.Millis*1000, true
-		in.awaited = &messages.Awaited{Event: s.Target, Since: in.now, Until: in.deadline}
+		in.awaited = &messages.Awaited{Event: s.Target, Since: in.now, Until: in.deadline, Question: encode(in.seen)}
+	case doAsk:
+		in.converse()
 	case doContinue:
 		next := arguments(Argument[string](in.start.Arguments, 0), in.steps)
 		if in.start.Kind.Method() {

@@ -29,17 +29,20 @@ type Attempt struct {
 	Miss    uint32             // the first turn that the runner lacks, or 0
 }
 
-// Append is an item of a generator, with the checkpoint that must commit with it.
+// Append is an item of a generator or a step, with the checkpoint that must commit with it.
 type Append struct{ Item, Checkpoint []byte }
 
 // Run runs an attempt of a function of Module.
 func (r *Runner) Run(s *messages.Start) (a Attempt) {
+	if s.Kind.IsStep() {
+		return r.closure(s)
+	}
 	f, _ := Find(s.Function)
 	if s.Kind != f.Kind {
 		// No checker tolerates a stall with this type.
 		return Attempt{End: stall(fmt.Sprintf("%s was started as %s", s.Function, s.Kind))}
 	}
-	fails := r.rng.Float64() < f.Fails
+	fails := r.rng.Float64() < f.Fails || f.Name == "step" && IsBroken(s.Commit)
 	switch {
 	case f.Kind.Durable():
 		return r.turn(s)

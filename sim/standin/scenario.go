@@ -18,9 +18,13 @@ const (
 	Submit      Verb = "submit"
 	SubmitBatch Verb = "batch"
 	Deploy      Verb = "deploy"
+	Canary      Verb = "canary"
+	Rollback    Verb = "rollback"
 	Cancel      Verb = "cancel"
 	ForceCancel Verb = "force"
 	Answer      Verb = "answer"
+	Ask         Verb = "ask"
+	AnswerAll   Verb = "answer-all" // answers the calls of Socket that have Tags
 	Pause       Verb = "pause"
 	Resume      Verb = "resume"
 	Upgrade     Verb = "upgrade"
@@ -34,9 +38,12 @@ type Action struct {
 	Target string                // a socket, a processor or an event
 	Calls  []*messages.Arguments // the calls to submit
 	Delay  int64                 // their delay in milliseconds
+	Broken bool                  // the canary's commit is one that IsBroken reports
+	Tags   []string
 
 	Call   int    // the index of the Submit action
 	Answer string // the ID of an answer, which is also its value
+	Socket string
 }
 
 // There are few keys, actors and events, so that calls often compete.
@@ -48,7 +55,9 @@ var (
 // Scenario returns a short random sequence of requests that affect each other.
 func Scenario(rng *rand.Rand) []Action {
 	g := &generator{rng: rng}
-	switch n := rng.IntN(20); {
+	switch n := rng.IntN(21); {
+	case n == 20:
+		g.canary()
 	case n < 8:
 		g.durable()
 	case n < 9:
@@ -99,10 +108,14 @@ func (g *generator) durable() {
 	if holds {
 		g.submit(socket, key, g.program(1, holds, false))
 	}
+	tags := []string{fmt.Sprint("scenario=", g.rng.Uint32())}
+	for i := range g.actions {
+		g.actions[i].Tags = tags
+	}
 	for i := range g.rng.IntN(5) {
 		switch n := g.rng.IntN(20); {
 		case n < 10:
-			a := Action{Verb: Answer, Call: call, Target: pick(g, events...), Answer: fmt.Sprint("answer", i)}
+			a := Action{Verb: pick(g, Answer, Answer, Ask, Ask, AnswerAll), Call: call, Socket: socket, Tags: tags, Target: pick(g, events...), Answer: fmt.Sprint("answer", i)}
 			if g.add(80, a); g.oneIn(2) {
 				g.add(20, a) // a retry
 			}
@@ -118,6 +131,20 @@ func (g *generator) durable() {
 		default:
 			g.add(100, Action{Verb: Upgrade, Call: call})
 		}
+	}
+}
+
+// canary deploys a canary, and submits enough calls for its verdict.
+func (g *generator) canary() {
+	processor := pick(g, Processors...)
+	g.add(10, Action{Verb: Canary, Target: processor, Broken: g.oneIn(2)})
+	batch := Action{Verb: SubmitBatch, Target: processor + ".step", After: time.Second} // the commit must start first
+	for i := range 3 * messages.MinCanaryCalls {
+		batch.Calls = append(batch.Calls, arguments(keys[0], fmt.Sprint(i)))
+	}
+	g.actions = append(g.actions, batch)
+	if g.durable(); g.oneIn(4) {
+		g.add(3000, Action{Verb: Rollback, Target: processor})
 	}
 }
 
@@ -144,6 +171,8 @@ func (g *generator) program(length int, holds, nests bool) (steps []Step) {
 		case n < 9 && len(steps) > 0:
 			// Both rounds start with the same step, so only the seed separates their children.
 			steps = append(steps, Step{Do: doContinue}, steps[0])
+		case n < 10 && nests:
+			steps = append(steps, g.conversation())
 		default:
 			steps = append(steps, g.call(holds, nests))
 		}
@@ -164,7 +193,7 @@ func (g *generator) call(holds, nests bool) Step {
 	case n < 8 && nests:
 		s.Target, s.Args, s.Count = processor+".saga", raw(keys[0], g.program(2, holds, false)), 1
 	default:
-		s.Target = processor + "." + pick(g, "step", "step", "flaky", "slow")
+		s.Target, s.Closure = processor+"."+pick(g, "step", "step", "flaky", "slow"), n >= 15 && s.Do != doSubmit
 	}
 	if keyed && holds && s.Do != doSubmit {
 		s.Do = doRace

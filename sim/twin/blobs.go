@@ -134,7 +134,7 @@ func (c *child) readInput(q request, text []byte) (value []byte, last messages.H
 func (c *child) checkCopies(q request, s *messages.Start) *messages.Failure {
 	for _, text := range [][]byte{s.State, s.Checkpoint} {
 		value, handle := standin.SplitCopy(text)
-		if handle == nil || s.Kind.Durable() {
+		if handle == nil || s.Turn != nil {
 			continue
 		}
 		if copied, _, failure := c.readInput(q, handle); failure != nil {

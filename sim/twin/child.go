@@ -41,8 +41,9 @@ type child struct {
 	openInput func(hash [32]byte) (*os.File, error)
 
 	runner *standin.Runner // nil unless the worker serves standin.Module
-	reader *bufio.Reader   // of requests
-	early  []request       // calls that arrived while a generator waited
+	commit string
+	reader *bufio.Reader // of requests
+	early  []request     // calls that arrived while a generator waited
 }
 
 func (c *child) terminate() { c.once.Do(func() { close(c.told) }) }

@@ -38,8 +38,13 @@ type callContext struct {
 	Kind       string
 	Checkpoint json.RawMessage
 	State      json.RawMessage
-	Turn       *struct {
+	Step       *struct {
+		Parent  string
+		Request uint32
+	}
+	Turn *struct {
 		turnFrame
+		Round   uint32
 		Tag     uint32
 		Version uint32
 		History []turnFrame
@@ -52,11 +57,11 @@ type turnFrame struct {
 	UnreadAnswers  bool  `json:"unread_answers"`
 	NextAnswer     int64 `json:"next_answer"`
 	Inputs         []struct {
-		Kind, State, Event string
-		Number, Request    uint32
-		Time               int64
-		Value              json.RawMessage
-		Error              struct{ Type string }
+		Kind, State, Event, Ask string
+		Number, Request         uint32
+		Time                    int64
+		Value                   json.RawMessage
+		Error                   struct{ Type string }
 	}
 	Requests []struct {
 		Kind, Digest    string
@@ -81,10 +86,17 @@ func (q request) start() (*messages.Start, error) {
 	s.Kind = messages.FunctionKind(messages.FunctionKind_value["FUNCTION_"+strings.ToUpper(c.Kind)])
 	s.State, s.Checkpoint = c.State, c.Checkpoint
 	if c.Turn != nil {
-		s.Turn = &messages.TurnStart{Turn: c.Turn.message(), Tag: c.Turn.Tag, Version: c.Turn.Version}
+		s.Turn = &messages.TurnStart{Turn: c.Turn.message(), Round: c.Turn.Round, Tag: c.Turn.Tag, Version: c.Turn.Version}
 		for _, t := range c.Turn.History {
 			s.Turn.History = append(s.Turn.History, t.message())
 		}
+	}
+	if c.Step != nil {
+		parent, err := messages.ParseCallID(c.Step.Parent)
+		if err != nil {
+			return nil, err
+		}
+		s.Turn.Step = &messages.StepStart{Parent: parent.Bytes(), Request: c.Step.Request}
 	}
 	return s, nil
 }
@@ -92,10 +104,11 @@ func (q request) start() (*messages.Start, error) {
 func (f turnFrame) message() *messages.Turn {
 	t := &messages.Turn{Number: f.Number, Time: f.Time, Deadline: f.Deadline, UnreadAnswers: f.UnreadAnswers, NextAnswer: f.NextAnswer}
 	for _, in := range f.Inputs {
+		ask, _ := hex.DecodeString(in.Ask) // the checkers report a malformed ID
 		t.Inputs = append(t.Inputs, &messages.TurnInput{
 			Kind:  messages.InputKind(messages.InputKind_value["INPUT_"+strings.ToUpper(in.Kind)]),
 			State: messages.CallState(messages.CallState_value[in.State]), Number: in.Number, Request: in.Request,
-			Time: in.Time, Event: in.Event, Value: in.Value, Error: &messages.Failure{Type: in.Error.Type},
+			Time: in.Time, Event: in.Event, Ask: ask, Value: in.Value, Error: &messages.Failure{Type: in.Error.Type},
 		})
 	}
 	for _, r := range f.Requests {
@@ -113,19 +126,27 @@ func changesFrame(seq uint64, c *messages.Changes) []byte {
 	if c == nil {
 		return nil
 	}
-	var requests, reminders, awaits []object
+	var requests, reminders, awaits, replies []object
 	for _, r := range c.Requests {
 		requests = append(requests, object{"kind": strings.ToLower(strings.TrimPrefix(r.Kind.String(), "REQUEST_")), "number": r.Number, "target": r.Target,
-			"args": argumentList(r.Arguments), "delay": r.Delay, "of": r.Of, "digest": hex.EncodeToString(r.Digest), "ordinal": r.Ordinal, "awaited": r.Awaited})
+			"args": argumentList(r.Arguments), "delay": r.Delay, "of": r.Of, "event": r.Event, "digest": hex.EncodeToString(r.Digest), "ordinal": r.Ordinal, "awaited": r.Awaited})
 	}
 	for _, r := range c.Reminders {
 		reminders = append(reminders, object{"method": r.Method, "after": r.After, "every": r.Every, "cancel": r.Cancel})
 	}
 	for _, a := range c.Awaits {
-		awaits = append(awaits, object{"event": a.Event, "since": a.Since, "until": a.Until})
+		awaits = append(awaits, object{"event": a.Event, "since": a.Since, "until": a.Until, "question": json.RawMessage(a.Question)})
 	}
-	all := object{"requests": requests, "reminders": reminders, "awaits": awaits, "deadline": c.Deadline, "continue_as_new": argumentList(c.ContinueAsNew),
+	for _, r := range c.Replies {
+		replies = append(replies, object{"ask": hex.EncodeToString(r.Ask), "value": json.RawMessage(r.Value)})
+	}
+	all := object{"requests": requests, "reminders": reminders, "awaits": awaits, "replies": replies, "deadline": c.Deadline, "continue_as_new": argumentList(c.ContinueAsNew),
 		"unread": numbers(c.Unread), "orphans": numbers(c.Orphans), "escaped": c.Escaped, "runtime": c.Runtime, "version": c.Version}
+	var items []json.RawMessage
+	for _, item := range c.Items {
+		items = append(items, item)
+	}
+	all["items"] = items
 	if len(c.State) > 0 {
 		all["state"] = json.RawMessage(c.State)
 	}
@@ -178,6 +199,7 @@ func (c *child) runStateful(q request) *messages.Complete {
 	if failure := c.checkCopies(q, s); failure != nil {
 		return &messages.Complete{Outcome: messages.Outcome_EXCEPTION, Failure: failure}
 	}
+	s.Commit = c.commit
 	a := c.runner.Run(s)
 	if UsesBlobs() {
 		c.sendCopies(q, s.Kind, a)

@@ -53,6 +53,7 @@ func (n Workers) Start(_ context.Context, env messages.Environment, events func(
 	w := &Worker{Pipe: worker.NewPipe(requests), requests: requests, killed: make(chan struct{})}
 	c := &child{flow: n.Flow, note: n.Note, vice: n.Vice, until: n.Until, begins: w.Begins, requests: requests, answers: answers, killed: w.killed, told: make(chan struct{})}
 	if env.Module == standin.Module {
+		c.commit = env.Commit
 		c.flow, c.runner = statefulFlow(), standin.NewRunner(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 	}
 	w.child, c.openInput = c, w.OpenInput

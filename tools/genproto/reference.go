@@ -27,36 +27,16 @@ This page is generated from ` + "`" + apiFile + "`" + ` and the files that it im
 
 ## Terms
 
-The descriptions use these terms. [Concepts](../concepts.md) explains how they fit together.
+The descriptions use the terms that [Concepts](../concepts.md) defines, and these:
 
 | Term | Meaning |
 |---|---|
-| network, node | A network is a Flow cluster. A node is one Flow process in that cluster. |
-| processor, task | A processor is a deployed module. A task is one of its functions. |
-| app | A processor that deploys a whole application, such as a Django or Celery project. |
 | code override | Source code that replaces one deployed function, without a git commit. |
-| socket, mailbox | A socket is the address of a task. Calls wait in its mailbox until they run. |
-| call, attempt | A call is one invocation of a task. After a failure, it can run again in a new attempt. |
-| run | A call and all the calls that it triggers. They share a tracking ID. |
-| slot, worker | A slot is the capacity to run one call at a time. A worker is the process that runs the call. |
-| scheduler | A named pool of nodes. It is unrelated to schedules. |
-| tick | A time at which a schedule is due. |
-| plug | A link that forwards one socket's results or errors to another socket. |
-| gate | Collects a function's arguments from several plugs, and creates the call when it has all of them. |
-| dead letter, redrive | A dead letter is a failed call that Flow keeps. To redrive it is to send it again. |
-| mailbox key | An argument value, such as a customer ID, by which a socket groups and limits its calls. |
 | follower | A call that does not run, and gets the outcome of another call instead. |
 | part, step, path | A workflow is a tree of parts. A step is a part that calls one function. A path is a part's position in the tree. |
 | event, answer | A workflow or durable call can wait for a named event, such as an approval. An answer resumes it. |
-| actor | An instance of a class, whose state Flow stores between calls. |
 | durable call | A call of a durable function, which resumes where it left off after a crash. |
-| turn, journal | A turn is a durable function's execution from one wait to the next. The journal records the turns. |
-| blob | Binary data, such as a file, that is stored outside a call's JSON. |
-| sink | Exports completed calls to another system. |
-| Raft group | A set of nodes that replicate one log of changes. One of the nodes is the leader. |
-| partition | A Raft group that stores a share of the calls. |
-| meta group, meta log | The Raft group that stores the configuration, and that group's log. |
-| feature level | A version number that determines which features the nodes may use. It rises after all nodes are upgraded. |
+| meta log | The replicated log of the meta group. |
 `
 
 // reference returns the page that lists the API's methods and types, with their comments

@@ -12,8 +12,8 @@ var settingsTop = strings.ReplaceAll(`# Settings
 
 <!-- Generated from messages/model.proto by ´make generate´. Do not edit. -->
 
-This page lists the settings of [sockets](#socket-settings) and [processors](#processor-settings). A
-processor is deployed code, and a socket is the address of one of its functions.
+This page lists the settings of [sockets](#socket-settings) and [processors](#processor-settings).
+[Concepts](../concepts.md) defines both.
 
 A setting has the same name wherever you write it:
 

@@ -11,6 +11,10 @@ image:
 hosts: []
 clusterDomain: cluster.local
 
+# The URL of an existing network, such as https://flow.example.com/flow. If it is set, the release
+# has no servers, and its pools join that network. You must then create the Secrets yourself.
+joinURL: ""
+
 servers:
   # The number of servers if no zones are listed.
   replicas: 3
@@ -52,6 +56,9 @@ pools:
   default: {}
 
 poolDefaults:
+  # Make the pool's scheduler restricted, for machines that you do not trust. Setting this back to
+  # false does not lift the restriction.
+  restricted: false
   # What each pod offers to functions.
   cpus: 2
   memoryMiB: 4096
@@ -92,6 +99,18 @@ keda:
   # Run a pod that marks the busy pods of scaled pools, so that Kubernetes removes idle pods first.
   # That pod needs the permission to list and patch the pods of the namespace.
   removeIdleFirst: true
+
+# A continuous backup to S3. If `to` is empty, the chart leaves the network's backup settings alone.
+backup:
+  # Such as s3://bucket/flow.
+  to: ""
+  # The age public keys for which the backup is encrypted.
+  recipients: []
+  # How far back the backup can be restored.
+  keep: 7d
+  # The name of a Secret whose key "credentials" has the S3 credentials. Without it, the servers use
+  # their own AWS identity, such as that of their service account.
+  existingSecret: ""
 
 # A ServiceMonitor for the Prometheus Operator.
 serviceMonitor:

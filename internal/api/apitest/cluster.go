@@ -72,6 +72,12 @@ func (w *world) Await(ctx context.Context, id messages.CallID) (*messages.Call, 
 		return nil, ctx.Err()
 	}
 	w.Mu.Lock()
+	if w.SlowWait {
+		w.SlowWait = false
+		w.Mu.Unlock()
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
 	call, ok := partition.GetCall(w.Groups[id.Partition()].state, id, false, w.now)
 	if !ok {
 		defer w.Mu.Unlock()

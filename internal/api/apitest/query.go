@@ -67,6 +67,12 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 		if response.Journal, response.Call, err = partition.Journal(state, q.GetJournal(), now); err != nil {
 			return nil, err
 		}
+	case q.GetRecording() != nil:
+		if err := partition.Recording(state, q.GetRecording(), now, response); err != nil {
+			return nil, err
+		}
+	case q.GetCanary() != nil:
+		response.Canary = partition.CanaryCounts(state, q.GetCanary().Processor)
 	case q.GetPins() != nil:
 		response.Pins = partition.PinnedCode(state, q.GetPins().Processor)
 	case q.GetWorkflowPins() != nil:
@@ -91,6 +97,8 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 		response.Items = page
 	case q.GetSchedules() != nil:
 		response.Schedules = schedules.List(state)
+	case q.GetNamedSchedules() != nil:
+		response.NamedSchedules = schedules.ListNamed(state, q.GetNamedSchedules())
 	case q.GetDead() != nil:
 		response.Dead = letters.List(state, q.GetDead())
 	case q.GetRedrive() != nil:

@@ -87,9 +87,10 @@ func (s *Server) Create(object *messages.Object) *messages.ObjectResponse {
 	return response.Msg
 }
 
-// Within returns a context that is cancelled when the test ends or times out.
+// Within returns a context that is cancelled when the test ends or times out. With the race detector,
+// a request of 64 MiB takes minutes on a busy machine.
 func (s *Server) Within() context.Context {
-	ctx, cancel := context.WithTimeout(s.T.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(s.T.Context(), 10*time.Minute)
 	s.T.Cleanup(cancel)
 	return ctx
 }
@@ -138,7 +139,7 @@ func (s *Server) Run(m *messages.RunRequest) (*messages.CallInfo, error) {
 // Eventually waits for a condition on the world.
 func (s *Server) Eventually(what string, holds func() bool) {
 	s.T.Helper()
-	deadline := time.After(10 * time.Second)
+	deadline := time.After(time.Minute)
 	for {
 		s.Mu.Lock()
 		ok := holds()

@@ -30,6 +30,7 @@ type world struct {
 	Undecided  bool // nothing that the meta group sends arrives
 	Leaderless bool // no group answers
 	Stalled    bool // proposals get no response, but reads do
+	SlowWait   bool // the next Await gets no response
 	BlobsLost  bool // Bring finds no copy of any blob
 	Proposed   []proto.Message
 	Reads      int // of model views

@@ -52,18 +52,27 @@ func TestReadBehindAPlaceThatIsNotThere(t *testing.T) {
 			if err := read(call.Position); err != nil {
 				t.Errorf("behind a place that is there: %v", err)
 			}
-			begin := time.Now()
-			if err := read(&messages.Position{Group: 99, Index: 1}); !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), "partition 99") || time.Since(begin) > time.Second {
-				t.Errorf("behind a place in no group, after %v: %v", time.Since(begin), err)
+			rejects := func(p *messages.Position, reason string, limit time.Duration) {
+				// A busy machine delays some reads, but a wait in the server would delay all of them.
+				for end := time.Now().Add(3 * time.Minute); ; {
+					begin := time.Now()
+					if err := read(p); !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), reason) {
+						t.Fatalf("a read after %v returned %v", p, err)
+					}
+					if time.Since(begin) <= limit {
+						return
+					}
+					if time.Now().After(end) {
+						t.Fatalf("no read after %v was rejected within %v", p, limit)
+					}
+				}
 			}
+			rejects(&messages.Position{Group: 99, Index: 1}, "partition 99", time.Second)
 			far := &messages.Position{Group: uint32(group), Index: 1 << 40}
 			if name == "object" || name == "objects" {
 				far.Group = uint32(messages.Meta)
 			}
-			begin = time.Now()
-			if err := read(far); !apitest.IsKind(err, messages.Invalid) || !strings.Contains(err.Error(), ", but the log of") || time.Since(begin) > 8*time.Second {
-				t.Errorf("behind a place that is far ahead, after %v: %v", time.Since(begin), err)
-			}
+			rejects(far, ", but the log of", 8*time.Second)
 		})
 	}
 }

@@ -83,13 +83,30 @@ func (s *Service) result(ctx, wait context.Context, op string, id messages.CallI
 		call, err = s.cluster.Await(wait, id)
 	}
 	if err != nil && rpc.TimedOut(ctx, wait) {
-		return s.Reached(ctx, op, id, messages.Errorf(messages.Deadline, op, "call "+id.String(), "timed out after %v reading the call's state", limit).
-			WithHint("the nodes that store the call are not responding; try again"))
+		return s.afterTimeout(ctx, op, id, limit)
 	}
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, "call "+id.String())
 	}
 	info, err = s.describeWithin(ctx, wait, call)
+	return withoutLog(info), rpc.Annotate(ctx, err, op, "call "+id.String())
+}
+
+// afterTimeout returns the state of a call after the wait for it timed out. A short wait can time out
+// before it learns that the call does not exist.
+func (s *Service) afterTimeout(ctx context.Context, op string, id messages.CallID, limit time.Duration) (*messages.CallInfo, error) {
+	bounded, cancel := context.WithTimeout(ctx, stateLimit)
+	defer cancel()
+	info, err := s.Latest(bounded, &messages.CallQuery{Id: id.Bytes()}, nil)
+	if errors.Is(err, messages.NotFound) {
+		// Only Await can tell an unknown call from one whose record was removed.
+		if _, why := s.cluster.Await(bounded, id); errors.Is(why, messages.Gone) {
+			err = why
+		}
+	} else if err != nil && rpc.TimedOut(ctx, bounded) {
+		return nil, messages.Errorf(messages.Deadline, op, "call "+id.String(), "timed out after %v reading the call's state", limit).
+			WithHint("the nodes that store the call are not responding; try again")
+	}
 	return withoutLog(info), rpc.Annotate(ctx, err, op, "call "+id.String())
 }
 

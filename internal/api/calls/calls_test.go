@@ -66,6 +66,18 @@ func TestUnknownCallsAreNotFound(t *testing.T) {
 	}
 }
 
+func TestUnknownCallIsNotFoundWhenTheWaitTimesOut(t *testing.T) {
+	s := apitest.Serve(t)
+	s.Quickstart(0)
+	s.Mu.Lock()
+	s.SlowWait = true
+	s.Mu.Unlock()
+	_, err := s.Tasks.Result(s.Within(), connect.NewRequest(&messages.ResultRequest{Id: messages.NewCallID("x", 1, 0).String(), Timeout: 1}))
+	if !apitest.IsKind(err, messages.NotFound) {
+		t.Errorf("got %v, want an error that the call does not exist", err)
+	}
+}
+
 func TestWaitingForAResultOmitsOutput(t *testing.T) {
 	s := apitest.Serve(t)
 	s.Quickstart(1)

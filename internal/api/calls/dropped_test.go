@@ -54,6 +54,11 @@ func TestWhatWasDroppedIsToldAtOnce(t *testing.T) {
 	}
 	_, err = s.Run(run)
 	gone("run again", err)
+	s.Mu.Lock()
+	s.SlowWait = true
+	s.Mu.Unlock()
+	_, err = s.Tasks.Result(s.Within(), connect.NewRequest(&messages.ResultRequest{Id: old.Id, Timeout: 1}))
+	gone("result after a timeout", err)
 	again, err := s.Tasks.Submit(s.Within(), connect.NewRequest(run))
 	if err != nil || !again.Msg.Duplicate || !again.Msg.Dropped || again.Msg.State != "finished" {
 		t.Errorf("submitted again: %v, %v", again, err)

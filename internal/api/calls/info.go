@@ -24,14 +24,14 @@ func Info(c *messages.Call) *messages.CallInfo {
 		info.State = "running" // it is between two turns
 	}
 	info.Kind, info.MailboxKey, info.NotBefore, info.Leader, info.Items = c.Kind, c.MailboxKey, c.NotBefore, IDText(c.Leader), c.Items
-	info.IsWorkflow = c.Socket == messages.WorkflowSocket
+	info.IsWorkflow, info.Asked = c.Socket == messages.WorkflowSocket, IDText(c.Asked)
 	info.Workflow, info.Awaits, info.Again = IDText(c.Workflow), c.Awaits, IDText(c.Again)
 	info.Received, info.Started, info.Finished, info.Lastupdated = c.Received, c.Started, c.Finished, c.Lastupdated
 	info.Parent, info.Taskparent, info.Flowparent = IDText(c.Parent), IDText(c.Taskparent), IDText(c.Flowparent)
 	info.Attempts, info.Tries, info.Crashes, info.Lost = c.Attempt, c.Tries, c.Crashes, c.Lost
 	info.Error, info.Events, info.Arguments, info.Log = c.Error, c.Events, blobs.ExportArguments(c.Arguments, id), messages.LogText(c.Log)
 	info.Commit, info.Node, info.Priority, info.Tags = c.Commit, c.Node, c.Priority, c.Tags
-	info.Policy = c.Overrides()
+	info.Policy, info.StepName = c.Overrides(), c.Step.GetClosure().GetName()
 	if !terminal(c.State) {
 		info.Waiting, info.Cause, info.MaxRetries = c.Waiting, c.Cause, c.MaxRetries
 		info.Held, info.Stalled, info.Paused = c.Held.Word(), c.Stalled, c.Paused

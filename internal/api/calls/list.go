@@ -119,7 +119,7 @@ func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCall
 	if query.Sight, err = s.guard.Sight(ctx); err != nil {
 		return nil, err
 	}
-	query.Durable, query.Stalled = m.Durable || m.Stalled, m.Stalled
+	query.Durable, query.Stalled, query.Approvals = m.Durable || m.Stalled, m.Stalled, m.Approvals
 	if query.Durable && m.Workflows {
 		return nil, messages.Errorf(messages.Invalid, op, "calls", "the filters \"durable\" and \"stalled\" cannot be combined with the filter \"workflows\"")
 	}

@@ -58,8 +58,12 @@ func (s *Service) allEvents(ctx context.Context, op, text string) ([]InnerEvent,
 		return nil, err
 	}
 	all, err := s.InnerEvents(ctx, call, sight)
-	for _, e := range call.Awaits {
-		all = append(all, InnerEvent{e, call.Id, e.Path})
+	for i, e := range call.Awaits {
+		if !call.Kind.Durable() {
+			all = append(all, InnerEvent{e, call.Id, e.Path})
+		} else if !slices.ContainsFunc(call.Awaits[:i], func(earlier *messages.Awaited) bool { return earlier.Event == e.Event }) {
+			all = append(all, InnerEvent{e, call.Id, e.Event}) // the next answer goes to the oldest wait, which its name identifies
+		}
 	}
 	return all, err
 }

@@ -54,7 +54,9 @@ func (c *Change) reads(o *messages.Object) *messages.Processor {
 	}
 	p = proto.CloneOf(p)
 	if c.Action == Alter && !slices.ContainsFunc(c.Words, func(w word) bool { return w.code && w.field != "processor.overrides" }) {
-		p.Commit = messages.RepositoryCommit(p.ResolvedCommit)
+		if p.Commit = messages.RepositoryCommit(p.ResolvedCommit); p.CanaryRun != nil && p.Serving.Gitrepo == p.Gitrepo {
+			p.Commit = messages.RepositoryCommit(p.Serving.Commit)
+		}
 	}
 	return p
 }

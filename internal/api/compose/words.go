@@ -34,7 +34,8 @@ type section struct {
 // sections is ordered so that objects refer only to earlier sections.
 var sections = []section{
 	{"retention", messages.Kind_KIND_NETWORK, append(retentionWords("network"), word{name: "keep_bytes", field: "network.keep_bytes", form: asSize, defaultValue: "0"})},
-	{"schedulers", messages.Kind_KIND_SCHEDULER, []word{{name: "strategy", field: "scheduler.strategy", form: asCapitals, defaultValue: "BALANCED"}}},
+	{"schedulers", messages.Kind_KIND_SCHEDULER, []word{{name: "strategy", field: "scheduler.strategy", form: asCapitals, defaultValue: "BALANCED"},
+		{name: "restricted", field: "scheduler.restricted", form: asBoolean, defaultValue: "false"}}},
 	{"quotas", messages.Kind_KIND_QUOTA, []word{
 		{name: "processors", field: "quota.processors", form: asList},
 		{name: "cpus", field: "quota.cpus", form: asDecimal, defaultValue: "0"},
@@ -59,6 +60,14 @@ var sections = []section{
 		{name: "type", field: "plug.type", form: asCapitals, defaultValue: messages.ResultPlug},
 		{name: "queue", field: "plug.queue"},
 		{name: "description", field: "plug.description"},
+	}},
+	{"sources", messages.Kind_KIND_SOURCE, []word{
+		{name: "from", field: "source.from", fixed: true},
+		{name: "to", field: "source.to", fixed: true},
+		{name: "format", field: "source.format", defaultValue: messages.FormatJSON},
+		{name: "start", field: "source.start", defaultValue: messages.StartEarliest, stays: true},
+		{name: "paused", field: "source.paused", form: asBoolean, defaultValue: "false", stays: true},
+		{name: "description", field: "source.description"},
 	}},
 	{"sinks", messages.Kind_KIND_SINK, []word{
 		{name: "to", field: "sink.to", form: asSink},

@@ -12,14 +12,20 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// answerEvent answers an event of a call with the request's body.
-func (s *Service) answerEvent(w http.ResponseWriter, r *http.Request, id, event string) {
+// answerEvent answers an event of a call with the request's body. With ?wait, it responds with the
+// function's reply. location is the path at which the function's calls can be read.
+func (s *Service) answerEvent(w http.ResponseWriter, r *http.Request, location, id, event string) {
 	data, err := answerIn(w, r)
 	if err != nil {
 		rejectBody(w, err)
 		return
 	}
-	answered := s.ask(r, "Workflows/Answer", &messages.AnswerRequest{Id: id, Event: event, Data: data, AnswerId: r.Header.Get("Idempotency-Key")})
+	m := &messages.AnswerRequest{Id: id, Event: event, Data: data, AnswerId: r.Header.Get("Idempotency-Key")}
+	if query := r.URL.Query(); query.Has("wait") && query.Get("wait") != "false" {
+		s.askEvent(w, r, location, m)
+		return
+	}
+	answered := s.ask(r, "Workflows/Answer", m)
 	var call struct{ State string }
 	if answered.status != http.StatusOK || json.Unmarshal(answered.body, &call) != nil {
 		answered.pass(w)
@@ -27,6 +33,22 @@ func (s *Service) answerEvent(w http.ResponseWriter, r *http.Request, id, event 
 	}
 	w.Header().Set(callHeader, id)
 	writeJSON(w, http.StatusOK, map[string]string{"call": id, "state": call.State})
+}
+
+// askEvent sends an ask and responds with its outcome, asynchronously if the client prefers.
+func (s *Service) askEvent(w http.ResponseWriter, r *http.Request, location string, m *messages.AnswerRequest) {
+	accepted := s.ask(r, "Workflows/Ask", m)
+	var ask struct{ ID, State string }
+	if accepted.status != http.StatusOK || json.Unmarshal(accepted.body, &ask) != nil {
+		accepted.pass(w)
+		return
+	}
+	w.Header().Set(callHeader, ask.ID)
+	if prefersAsync(r) {
+		writeAccepted(w, location, ask.ID, ask.State)
+		return
+	}
+	s.answer(w, r, s.ask(r, "Tasks/Result", &messages.ResultRequest{Id: ask.ID}))
 }
 
 // answerIn returns the body as JSON, or nil if it is empty. Unlike the arguments of a call, an answer

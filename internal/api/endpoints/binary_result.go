@@ -19,7 +19,7 @@ func (s *Service) serveBlob(w http.ResponseWriter, r *http.Request, call, result
 		return false
 	}
 	w.Header().Add("Vary", "Accept")
-	if wantsEvents(r) || acceptsOnlyJSON(r) {
+	if wantsEvents(r) || acceptsOnly(r, "application/json") {
 		return false
 	}
 	if strings.HasPrefix(h.URL, messages.BlobPath) {
@@ -38,9 +38,9 @@ func (s *Service) serveBlob(w http.ResponseWriter, r *http.Request, call, result
 	return true
 }
 
-func acceptsOnlyJSON(r *http.Request) bool {
+func acceptsOnly(r *http.Request, mediaType string) bool {
 	for accepted := range strings.SplitSeq(strings.Join(r.Header.Values("Accept"), ","), ",") {
-		if kind, _, _ := mime.ParseMediaType(accepted); kind != "application/json" {
+		if kind, _, _ := mime.ParseMediaType(accepted); kind != mediaType {
 			return false
 		}
 	}

@@ -1,6 +1,6 @@
 // Package endpoints serves a processor's functions as plain HTTP endpoints: POST /orders/price with a
 // JSON body responds with the function's return value. Each request passes through the API, so the
-// same permissions and limits apply.
+// same permissions and limits apply. The endpoint's own path is also an MCP server.
 package endpoints
 
 import (
@@ -48,6 +48,8 @@ type endpoint struct {
 // function is a function that has a socket.
 type function struct {
 	name, socket, doc string
+	socketName        string
+	inputSchema       string
 	kind              messages.FunctionKind
 	parameters        []*messages.Object
 	files             *uploader // set in the copy that serves a request
@@ -73,6 +75,10 @@ func (s *Service) Takes(r *http.Request) bool {
 // serve dispatches on the rest of the path: nothing, or a function, optionally followed by a call ID
 // and an event.
 func (s *Service) serve(w http.ResponseWriter, r *http.Request, e *endpoint, rest []string) bool {
+	if rest[0] == "" && isMCP(r) {
+		s.serveMCP(w, r, e)
+		return true
+	}
 	if isDocument(rest[0]) {
 		if !allows(w, r, http.MethodGet) {
 			return true
@@ -92,7 +98,7 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, e *endpoint, res
 		}
 	case len(rest) == 3:
 		if allows(w, r, http.MethodPost) {
-			s.answerEvent(w, r, rest[1], rest[2])
+			s.answerEvent(w, r, e.location(e.functions[at]), rest[1], rest[2])
 		}
 	case len(rest) == 2:
 		if allows(w, r, http.MethodGet) {
@@ -193,9 +199,9 @@ func read(view kv.View, path string, processor *messages.Object) *endpoint {
 			continue // the first by name
 		}
 		seen[name] = true
-		f := function{name: name, socket: o.Id, kind: o.GetSocket().GetKind()}
+		f := function{name: name, socket: o.Id, socketName: o.Name, kind: o.GetSocket().GetKind()}
 		if task, ok := model.TaskOf(view, o); ok {
-			f.doc = task.GetTask().GetDoc()
+			f.doc, f.inputSchema = task.GetTask().GetDoc(), task.GetTask().GetInputSchema()
 			for _, p := range model.TaskArguments(view, task.Id) {
 				if !model.GivenByWorker(p) {
 					f.parameters = append(f.parameters, p)

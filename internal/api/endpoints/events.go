@@ -30,14 +30,14 @@ func wantsEvents(r *http.Request) bool {
 }
 
 // events streams a call's output and items, resuming after a lost connection, and then its outcome.
-func (s *Service) events(w http.ResponseWriter, r *http.Request, f function, id string) {
+func (s *Service) events(w http.ResponseWriter, r *http.Request, id string) {
 	after := r.Header.Get(lastEvent)
 	if after == theEnd {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
 	m := &messages.FollowRequest{Id: id}
-	stream := &eventWriter{client: w, header: http.Header{}, call: id, place: &messages.LogPlace{}, generator: f.kind == messages.FunctionKind_FUNCTION_GENERATOR}
+	stream := &eventWriter{client: w, header: http.Header{}, call: id, place: &messages.LogPlace{}}
 	place := stream.place
 	if n, _ := fmt.Sscanf(after, "%d.%d.%d.%d", &place.Attempt, &place.Own, &place.Others, &stream.offset); n >= 3 && place.Attempt > 0 {
 		m.After = place
@@ -59,20 +59,18 @@ func (s *Service) events(w http.ResponseWriter, r *http.Request, f function, id 
 	stream.event(name, theEnd, strings.TrimSuffix(string(ended.body), "\n"))
 }
 
-// relay sends a call's output and, concurrently, a generator's items. It reports whether both are
+// relay sends a call's output and, concurrently, its items. It reports whether both are
 // complete.
 func (s *Service) relay(r *http.Request, m *messages.FollowRequest, stream *eventWriter) bool {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	r = r.WithContext(ctx)
 	var items sync.WaitGroup
-	if stream.generator {
-		items.Go(func() {
-			if !s.items(r, stream) {
-				cancel()
-			}
-		})
-	}
+	items.Go(func() {
+		if !s.items(r, stream) {
+			cancel()
+		}
+	})
 	if s.follow(r, m, stream); stream.broken || stream.refusal != nil {
 		cancel()
 	}
@@ -101,7 +99,6 @@ type eventWriter struct {
 	refusal *recorded // the response, if it is not a stream
 	broken  bool      // the stream ended before the call did
 
-	generator    bool
 	mu           sync.Mutex // guards client and the following fields
 	begun        bool
 	place        *messages.LogPlace // of the output that was sent
@@ -112,7 +109,7 @@ type eventWriter struct {
 // position returns the event ID from which a client can resume.
 func (p *eventWriter) position() string {
 	id := fmt.Sprintf("%d.%d.%d", p.place.GetAttempt(), p.place.GetOwn(), p.place.GetOthers())
-	if p.generator {
+	if p.offset > 0 {
 		id += fmt.Sprintf(".%d", p.offset)
 	}
 	return id

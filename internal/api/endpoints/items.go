@@ -9,10 +9,13 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// items sends a generator's items as events, and reports whether it reached their end.
+// items sends a call's items as events, and reports whether it reached their end.
 func (s *Service) items(r *http.Request, stream *eventWriter) (ended bool) {
 	for offset := stream.nextItem(); ; {
 		response := s.ask(r, "Generators/Items", &messages.ItemsRequest{Id: stream.call, Offset: offset})
+		if response.refusal().Code == "failed_precondition" { // at this feature level, no call has items
+			return true
+		}
 		page := new(messages.ItemsResponse)
 		if response.status != http.StatusOK || protojson.Unmarshal(response.body, page) != nil {
 			if r.Context().Err() == nil {
@@ -46,15 +49,24 @@ func (p *eventWriter) item(text string) {
 func (p *eventWriter) failItems(response *recorded) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	var refusal struct {
-		Code    string `json:"code"`
-		Message string `json:"message"`
-	}
-	switch {
+	switch refusal := response.refusal(); {
 	case !p.begun:
 		p.itemsRefusal = response
-	case response.status == http.StatusNotFound && json.Unmarshal(response.body, &refusal) == nil:
+	case response.status == http.StatusNotFound && refusal.Code != "":
 		text, _ := json.Marshal(refusal) // strings always encode
 		p.event("failed", theEnd, string(text))
 	}
+}
+
+type errorBody struct {
+	Code    string `json:"code"`
+	Message string `json:"message"`
+}
+
+// refusal returns the error in a response, or the zero value if it has none.
+func (r *recorded) refusal() (refusal errorBody) {
+	if r.status == http.StatusOK || json.Unmarshal(r.body, &refusal) != nil {
+		return errorBody{}
+	}
+	return refusal
 }

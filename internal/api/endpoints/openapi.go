@@ -36,10 +36,11 @@ func (e *endpoint) document() object {
 				"parameters": []any{
 					object{"name": "call", "in": "path", "required": true, "schema": text},
 					object{"name": "event", "in": "path", "required": true, "schema": text},
+					object{"name": "wait", "in": "query", "schema": object{"type": "boolean"}, "description": "Waits for the function's reply, and returns it."},
 					object{"name": "Idempotency-Key", "in": "header", "schema": text, "description": "Requests with the same key count as one answer."},
 				},
 				"requestBody": object{"content": object{"application/json": object{"schema": object{}}}},
-				"responses":   object{"200": object{"description": "The answer is stored.", "content": jsonContent("Pending")}, "default": problem("The request was rejected.")},
+				"responses":   object{"200": object{"description": "The answer is stored. With wait, the body is the reply instead.", "content": jsonContent("Pending")}, "default": problem("The request was rejected.")},
 			}}
 		}
 		paths[e.path+"/"+f.name+"/{call}"] = object{"get": object{
@@ -64,7 +65,7 @@ func (e *endpoint) document() object {
 func responses(own object) object {
 	maps.Copy(own, object{
 		"200": object{"description": "The function's return value.", "content": object{"application/json": object{"schema": object{}},
-			eventStream: object{"schema": object{"type": "string", "description": "Server-sent events: print events with the function's output and item events with a generator's items, then a result event with its return value, or a failed event."}}}},
+			eventStream: object{"schema": object{"type": "string", "description": "Server-sent events: print events with the function's output and item events with its items, then a result event with its return value, or a failed event."}}}},
 		"500":     problem("The function failed."),
 		"default": problem("The request was rejected."),
 	})

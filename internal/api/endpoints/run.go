@@ -39,14 +39,9 @@ func (s *Service) run(w http.ResponseWriter, r *http.Request, e *endpoint, f fun
 		writeJSON(w, http.StatusBadRequest, map[string]string{"code": "invalid_argument", "argument": wrong.parameter.Name, "message": wrong.Error()})
 		return
 	}
-	m := &messages.RunRequest{Socket: f.socket, Id: r.Header.Get("Idempotency-Key"), Named: map[string]string{}}
-	for _, value := range arguments.Positional {
-		m.Positional = append(m.Positional, string(value))
-	}
-	for _, named := range arguments.Named {
-		m.Named[named.Name], m.Order = string(named.Value), append(m.Order, named.Name)
-	}
-	later := strings.Contains(strings.Join(r.Header.Values("Prefer"), ","), "respond-async")
+	m := f.runRequest(arguments)
+	m.Id = r.Header.Get("Idempotency-Key")
+	later := prefersAsync(r)
 	if !later && !wantsEvents(r) {
 		s.answer(w, r, s.ask(r, "Tasks/Run", m))
 		return
@@ -58,13 +53,35 @@ func (s *Service) run(w http.ResponseWriter, r *http.Request, e *endpoint, f fun
 		return
 	}
 	if !later {
-		s.events(w, r, f, call.ID)
+		s.events(w, r, call.ID)
 		return
 	}
-	w.Header().Set(callHeader, call.ID)
+	writeAccepted(w, e.location(f), call.ID, call.State)
+}
+
+// location returns the path below which a function's calls can be read.
+func (e *endpoint) location(f function) string { return e.path + "/" + url.PathEscape(f.name) }
+
+func prefersAsync(r *http.Request) bool {
+	return strings.Contains(strings.Join(r.Header.Values("Prefer"), ","), "respond-async")
+}
+
+func writeAccepted(w http.ResponseWriter, location, id, state string) {
+	w.Header().Set(callHeader, id)
 	w.Header().Set("Preference-Applied", "respond-async")
-	w.Header().Set("Location", e.path+"/"+url.PathEscape(f.name)+"/"+call.ID)
-	writeJSON(w, http.StatusAccepted, map[string]string{"call": call.ID, "state": call.State})
+	w.Header().Set("Location", location+"/"+id)
+	writeJSON(w, http.StatusAccepted, map[string]string{"call": id, "state": state})
+}
+
+func (f function) runRequest(arguments *messages.Arguments) *messages.RunRequest {
+	m := &messages.RunRequest{Socket: f.socket, Named: map[string]string{}}
+	for _, value := range arguments.Positional {
+		m.Positional = append(m.Positional, string(value))
+	}
+	for _, named := range arguments.Named {
+		m.Named[named.Name], m.Order = string(named.Value), append(m.Order, named.Name)
+	}
+	return m
 }
 
 // rejectBody responds with the reason why the arguments could not be read.
@@ -84,7 +101,7 @@ func rejectBody(w http.ResponseWriter, err error) {
 // result responds with the outcome of a call.
 func (s *Service) result(w http.ResponseWriter, r *http.Request, f function, id string) {
 	if wantsEvents(r) {
-		s.events(w, r, f, id)
+		s.events(w, r, id)
 		return
 	}
 	found := s.ask(r, "Tasks/Result", &messages.ResultRequest{Id: id, Timeout: 1})

@@ -63,6 +63,8 @@ func Sign(ctx context.Context, change proto.Message) {
 		m.By = by
 	case *messages.ApplyChanges:
 		m.By = by
+	case *messages.Rollback:
+		m.By = by
 	case *messages.RecordEdit:
 		m.By = by
 	case *messages.StoreCommit:

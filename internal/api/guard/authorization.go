@@ -23,6 +23,7 @@ type subject struct {
 	seen      bool // the caller may know that it exists
 	hangs     bool // for a call, the caller owns its socket
 
+	leased   bool // the caller's worker node is running the call; set only if binding.readsOnlyLeased
 	workflow bool // permissions are checked on the sockets of its tree
 }
 
@@ -267,12 +268,15 @@ func (g *Guard) callOf(ctx context.Context, who *identity, id string) (s subject
 	}
 	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		// The name may now belong to another user's socket.
-		if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, c.Socket); ok && !s.workflow {
+		if o, ok := model.Get(view, messages.Kind_KIND_SOCKET, messages.OwnerSocket(c.Socket)); ok && !s.workflow {
 			s.names, s.processor = namesOf(view, o), o.GetSocket().Processor
 			s.hangs = who.owns(o)
 		}
 		return nil
 	})
+	if err == nil && who.bound.readsOnlyLeased(s) && !s.seen { // an owner needs no lease
+		s.leased, err = g.config.Holds(ctx, who.bound.node, messages.CallIDFrom(c.Id))
+	}
 	if ok, _ := who.may("READ_SOCKET", s, false); ok || s.hangs {
 		s.seen = true
 	}

@@ -97,6 +97,7 @@ func (g *Guard) blobReaders(ctx context.Context, processor string) (readers []*i
 			return nil
 		}
 		who := p.functions(view, o)
+		who.bound.node, _ = ctx.Value(workerNodeKey{}).(messages.NodeID)
 		readers = append(readers, who)
 		// The node's OS user owns the calls and uploads that an admin's code creates; see asWorker.
 		if owner := who.bound.runsAs; owner != nil && owner.mayAll() && !o.GetProcessor().Apart && g.config.Founder != "" {

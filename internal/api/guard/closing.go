@@ -96,7 +96,7 @@ func (g *Guard) conceal(ctx context.Context, o *messages.Object) error {
 		return err
 	}
 	p := &messages.Processor{Gitrepo: address}
-	update := &messages.Update{Kind: o.Kind, Name: o.Id, Object: &messages.Object{Spec: &messages.Object_Processor{Processor: p}}}
+	update := &messages.Update{Kind: o.Kind, Name: o.Id, Object: &messages.Object{Spec: &messages.Object_Processor{Processor: p}}, Sealing: was.Lock != ""}
 	if address != was.Gitrepo {
 		update.Fields = append(update.Fields, "processor.gitrepo")
 	}

@@ -60,6 +60,8 @@ type Config struct {
 	Latest func(ctx context.Context) error
 	// Call returns a call by its ID.
 	Call func(ctx context.Context, id string) (*messages.Call, error)
+	// Holds reports whether a worker node has a lease for a call, or for one of its steps.
+	Holds func(ctx context.Context, node messages.NodeID, call messages.CallID) (bool, error)
 	// InRun reports whether a run has calls that a sight includes. A nil sight includes all.
 	InRun func(ctx context.Context, run string, sight *messages.Sight) (bool, error)
 	// Tree returns the document of a workflow, or of the workflow that contains it.

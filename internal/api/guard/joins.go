@@ -19,6 +19,11 @@ func (g *Guard) joins(ctx context.Context, who *identity, run string) error {
 	}
 	user := *who
 	user.Only = nil // joining reveals no call, so a token that may only run can join its user's runs
+	// For the same reason, a function in a restricted pool can continue the runs of its processor.
+	if who.bound != nil {
+		anywhere := *who.bound
+		anywhere.node, user.bound = "", &anywhere
+	}
 	sight, err := g.sightOf(ctx, &user)
 	if err != nil {
 		return err

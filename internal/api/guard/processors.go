@@ -26,18 +26,32 @@ type binding struct {
 	processor string       // ID
 	right     access.Right // permissions on the processor's sockets
 	runsAs    *identity    // the account can run whatever this identity can; may be nil
+
+	// In a restricted pool, the account can run its own sockets. On a worker node, it can then read only
+	// those of their calls that the node is running.
+	restricted bool
+	node       messages.NodeID // the worker node that uses the account; empty on a server
 }
 
 // allows reports whether the binding grants a permission on a subject, and why.
 func (b *binding) allows(right access.Right, s subject, own bool) (ok bool, why string) {
 	switch {
 	case b == nil:
+	case b.readsOnlyLeased(s) && right == b.right:
+		return s.leased, "the call is running on this node"
+	case b.restricted && s.processor == b.processor && right == access.RunTask:
+		return true, "the socket belongs to the same processor"
 	case right == b.right && s.processor == b.processor:
 		return true, "the socket belongs to the same processor"
 	case right == access.RunTask && b.runsAs != nil:
 		return b.runsAs.may(right, s, own)
 	}
 	return false, ""
+}
+
+// readsOnlyLeased reports whether b, which may be nil, needs a lease to read a call of its processor.
+func (b *binding) readsOnlyLeased(s subject) bool {
+	return b != nil && b.restricted && b.node != "" && s.processor == b.processor
 }
 
 // runsFunctionsOf reports whether b, which may be nil, belongs to the functions of a processor.
@@ -58,7 +72,8 @@ func accountOf(prefix string, o *messages.Object, right access.Right) *identity 
 // order to continue those runs.
 func (p *policy) functions(view kv.View, o *messages.Object) *identity {
 	who := accountOf(functionsOf, o, "READ_SOCKET")
-	if privileges := model.PrivilegesOf(view, o); len(privileges) > 0 {
+	who.bound.restricted = model.IsRestricted(view, model.SchedulerOf(o))
+	if privileges := model.PrivilegesOf(view, o); len(privileges) > 0 || who.bound.restricted {
 		who.Grants = access.Grants(privileges)
 	} else {
 		who.bound.runsAs = p.account(view, o.Owner, o.OwnedSince())
@@ -79,7 +94,9 @@ func (g *Guard) asWorker(p *policy, c *caller) (who *identity, err error) {
 			if who = p.functions(view, o); c.local && who.bound.runsAs != nil && !o.GetProcessor().Apart {
 				who = g.localUser()
 			}
-			who.worker = w
+			if who.worker = w; w.node != nil && who.bound != nil {
+				who.bound.node = w.node.ID
+			}
 			return nil
 		})
 	}

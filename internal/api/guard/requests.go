@@ -68,15 +68,7 @@ func (g *Guard) allowRequest(ctx context.Context, processor string, request *mes
 	if !g.closed(p) {
 		return nil
 	}
-	var who *identity
-	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
-		o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, processor)
-		if !ok {
-			return messages.Errorf(messages.Denied, "submit", "", "the processor was deleted")
-		}
-		who = p.functions(view, o)
-		return nil
-	})
+	who, err := g.functionsOf(ctx, p, processor)
 	if err != nil {
 		return err
 	}
@@ -93,4 +85,18 @@ func (g *Guard) allowRequest(ctx context.Context, processor string, request *mes
 		}
 	}
 	return nil
+}
+
+// functionsOf returns the identity of a processor's functions.
+func (g *Guard) functionsOf(ctx context.Context, p *policy, processor string) (*identity, error) {
+	var who *identity
+	err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, processor)
+		if !ok {
+			return messages.Errorf(messages.Denied, "submit", "", "the processor was deleted")
+		}
+		who = p.functions(view, o)
+		return nil
+	})
+	return who, err
 }

@@ -74,6 +74,10 @@ func (g *Guard) answers(ctx context.Context, who *identity, need access.Need) er
 	if ok {
 		return nil
 	}
+	if need.Call == "" { // the request answers the calls of any user
+		return messages.Errorf(messages.Denied, "answer", "event "+need.Event, "%s", why).
+			WithHint("%s", who.grantHint(access.RunTask, []string{access.EventPrefix + need.Event}))
+	}
 	s, err := g.callOf(ctx, who, need.Call)
 	if err != nil {
 		return err

@@ -27,6 +27,13 @@ func (*WorkerNode) Network() string { return "node" }
 
 func (w *WorkerNode) String() string { return string(w.ID) }
 
+type workerNodeKey struct{}
+
+// OnWorkerNode returns a context in which AllowBlobs checks a processor's account as a worker node uses it.
+func OnWorkerNode(ctx context.Context, node messages.NodeID) context.Context {
+	return context.WithValue(ctx, workerNodeKey{}, node)
+}
+
 // throttleKey returns the client for which wrong passwords are counted. That is the host of its
 // address, or a worker node's join token, because one token can create any number of node IDs.
 func throttleKey(ctx context.Context, address string) string {

@@ -1,5 +1,5 @@
-// Package journals serves flow.v1.Journals and flow.v1.Generators: the turns of durable calls, and
-// the items that generators yield.
+// Package journals serves flow.v1.Journals, flow.v1.Generators and flow.v1.Recordings: the turns of
+// durable calls, the items that generators yield, and the inputs of calls.
 package journals
 
 import (
@@ -20,7 +20,7 @@ const (
 	maxPoll   = 250 * time.Millisecond
 )
 
-// Service serves both services.
+// Service serves flow.v1.Journals and flow.v1.Generators.
 type Service struct {
 	calls   *calls.Service
 	cluster backend.Cluster

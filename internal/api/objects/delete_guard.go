@@ -28,7 +28,9 @@ func (o *Service) refuseNonEmpty(ctx context.Context, op string, object *message
 	case messages.Kind_KIND_PROCESSOR:
 		err = o.refuseStateLoss(ctx, op, object, nil)
 	case messages.Kind_KIND_SOCKET:
-		err = o.refuseRetiredInUse(ctx, op, object)
+		if err = o.refuseRetiredInUse(ctx, op, object); err == nil {
+			err = o.refuseScheduleLoss(ctx, op, object)
+		}
 	}
 	if err != nil {
 		return err

@@ -77,6 +77,9 @@ func (o *Service) protectCode(ctx context.Context, op string, processor *message
 		update.Force = force && o.cluster.Level() >= messages.LevelManifests
 		return nil
 	}
+	if err := o.keepRetired(ctx, processor, update); err != nil {
+		return err
+	}
 	retired, _, err := o.neededByPins(ctx, processor, update.Functions)
 	if err != nil {
 		return err
@@ -120,10 +123,12 @@ func (o *Service) countPinned(ctx context.Context, processor string, partition u
 }
 
 // refuseStateLoss rejects a change that leaves a processor with only the given functions, if it removes a
-// class whose actors have state.
+// class whose actors have state, or a function that has named schedules.
 func (o *Service) refuseStateLoss(ctx context.Context, op string, processor *messages.Object, functions []*messages.Function) error {
 	var classes []string
+	var sockets []*messages.Object
 	err := o.reads.View(ctx, func(view kv.View, _ uint64) error {
+		sockets = socketsWithout(view, processor, functions)
 		classes = model.RemovedClasses(view, processor.Id, functions)
 		if len(functions) > 0 {
 			classes = slices.DeleteFunc(classes, func(class string) bool { return model.IsResultStore(processor.GetProcessor(), class) })
@@ -147,7 +152,7 @@ func (o *Service) refuseStateLoss(ctx context.Context, op string, processor *mes
 			return refusal.WithHint("use --force to delete the state; a renamed class keeps its state with @actor(name=%q)", class)
 		}
 	}
-	return nil
+	return o.refuseScheduleLoss(ctx, op, sockets...)
 }
 
 // refuseRetiredInUse rejects the deletion of a socket that remains for pinned calls or workflows,
@@ -204,6 +209,15 @@ func (c Composing) RefuseLoss(ctx context.Context, changes *messages.ApplyChange
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
 	for _, change := range changes.GetChanges() {
+		if m := change.GetDelete(); m.GetKind() == messages.Kind_KIND_SOCKET {
+			socket, err := c.find(bounded, "change", m.Kind, m.Name)
+			if err == nil {
+				err = c.refuseScheduleLoss(bounded, "change", socket)
+			}
+			if err != nil {
+				refusals = append(refusals, rpc.Annotate(ctx, err, "change", "socket "+m.Name))
+			}
+		}
 		name, functions := change.GetUpdate().GetName(), change.GetUpdate().GetFunctions()
 		if change.GetDelete().GetKind() == messages.Kind_KIND_PROCESSOR {
 			name = change.GetDelete().Name

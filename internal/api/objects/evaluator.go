@@ -3,6 +3,7 @@ package objects
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/kv"
@@ -129,13 +130,17 @@ func checkNotEvaluator(op string, object *messages.Object) error {
 
 // checkBuiltin rejects a built-in source while some nodes may not have it.
 func (o *Service) checkBuiltin(ctx context.Context, p *messages.Processor) error {
-	if _, builtin := messages.BuiltinOf(p.Gitrepo); !builtin {
+	name, builtin := messages.BuiltinOf(p.Gitrepo)
+	if !builtin {
 		return nil
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
 		if level := model.FeatureLevel(view); level < messages.LevelExpressions {
 			return messages.Errorf(messages.Conflict, "use", p.Gitrepo, "upgrade required: the network is at feature level %d, but built-in functions need level %d", level, messages.LevelExpressions).
 				WithHint("upgrade all nodes, then run `flowcli upgrade finish`")
+		}
+		if refusal := model.KnowsSources(view, "use", p.Gitrepo); refusal != nil && slices.Contains(model.BrokerTypes(), name) {
+			return refusal
 		}
 		return nil
 	})

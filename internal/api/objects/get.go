@@ -36,12 +36,18 @@ func (o *Service) Get(ctx context.Context, request *connect.Request[messages.Get
 		o.addSinkStatus(bounded, this, true)
 		response.Object = this[0]
 	}
+	if response.Object.Kind == messages.Kind_KIND_SOURCE {
+		this := []*messages.Object{response.Object}
+		o.addSourceReports(bounded, this)
+		response.Object = this[0]
+	}
 	if response.Held, response.HeldBytes, err = o.countUnended(bounded, response.Object, false); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
 	}
 	if response.Gate, err = o.gate(bounded, response.Object); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
 	}
+	response.Canary = o.canaryCounts(bounded, response.Object)
 	if m.Pins {
 		if response.Pinned, err = o.isPinned(bounded, response.Object); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))

@@ -63,6 +63,9 @@ func (o *Service) List(ctx context.Context, request *connect.Request[messages.Li
 	if err == nil && m.Kind == messages.Kind_KIND_WORKER {
 		o.weigh(bounded, response.Objects)
 	}
+	if err == nil && m.Kind == messages.Kind_KIND_SOURCE {
+		o.addSourceReports(bounded, response.Objects)
+	}
 	if err == nil && m.Kind == messages.Kind_KIND_SINK {
 		o.addSinkStatus(bounded, response.Objects, false)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/builtin/catalog"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/messages"
@@ -30,6 +31,11 @@ const lookPatience = 5 * time.Minute
 type Service struct {
 	// CheckBlobStore tests an S3 address with the named secret. It may be nil.
 	CheckBlobStore func(ctx context.Context, address, secret string) error
+	// CheckBackup tests the keys and the bucket in a network's backup settings. It may be nil.
+	CheckBackup func(context.Context, *messages.Network) error
+
+	// QueryLeader sends a query to a partition's leader. It may be nil.
+	QueryLeader func(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error)
 
 	Blobs *blobs.Service
 
@@ -184,6 +190,9 @@ func (o *Service) parse(ctx context.Context, p *messages.Processor, keys bool) (
 	p = proto.CloneOf(p)
 	p.Apart = !keys
 	commit, functions, err := o.source.Inspect(bounded, p)
+	if name, builtin := messages.BuiltinOf(p.Gitrepo); builtin && o.cluster.Level() < messages.LevelConnectionChecks {
+		functions = catalog.OriginalFunctions(name)
+	}
 	if err == nil {
 		functions, err = supportedFunctions(o.cluster.Level(), p.Module, functions)
 	}

@@ -62,13 +62,16 @@ func (o *Service) changeOverride(ctx context.Context, op string, m *messages.Upd
 	if code.ResolvedCommit, update.Functions, err = o.inspect(ctx, code); err != nil {
 		return nil, err
 	}
+	if err := o.keepRetired(ctx, processor, update); err != nil {
+		return nil, err
+	}
 	return o.change(ctx, update)
 }
 
 // keptCommit is the commit that stays while a function of it changes: the one that
 // runs or is about to, whatever its branch has got since. One that does not start
 // gives way to the one that runs on. While none has run yet there is none to keep, and
-// what the processor names is read.
+// what the processor names is read. A canary also gives way, because an override must not promote it.
 func (o *Service) keptCommit(ctx context.Context, processor *messages.Object) (commit string, err error) {
 	p := processor.GetProcessor()
 	if !p.Proven {
@@ -76,7 +79,7 @@ func (o *Service) keptCommit(ctx context.Context, processor *messages.Object) (c
 	}
 	err = o.reads.View(ctx, func(view kv.View, _ uint64) error {
 		commit = messages.RepositoryCommit(p.ResolvedCommit)
-		if p.Serving.GetGitrepo() == p.Gitrepo && model.UpdateFailed(view, processor) {
+		if p.Serving.GetGitrepo() == p.Gitrepo && (p.CanaryRun != nil || model.UpdateFailed(view, processor)) {
 			commit = messages.RepositoryCommit(p.Serving.Commit)
 		}
 		return nil

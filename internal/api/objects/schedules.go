@@ -53,6 +53,13 @@ func (o *Service) ListSchedules(ctx context.Context, request *connect.Request[me
 	if m.Next < 0 || m.Next > MaxNextTicks {
 		return nil, messages.Errorf(messages.Invalid, op, subject, "cannot list %d upcoming scheduled times (the count must be 1 to %d)", m.Next, MaxNextTicks)
 	}
+	if m.Name != "" && m.Socket == "" {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "a schedule's name needs a socket")
+	}
+	user, err := rpc.Owner("", request.Header())
+	if err != nil {
+		return nil, err
+	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
 	groups, err := o.reads.Partitions(bounded)
@@ -65,18 +72,24 @@ func (o *Service) ListSchedules(ctx context.Context, request *connect.Request[me
 	}
 	response := &messages.ListSchedulesResponse{}
 	for _, group := range groups {
-		if err == nil {
+		if err == nil && m.Name == "" && m.PageToken == "" {
 			err = o.schedulesOf(bounded, group, id, int(max(m.Next, 1)), response)
 		}
 	}
-	if err != nil {
-		return nil, rpc.Annotate(ctx, err, op, subject)
+	slices.SortFunc(response.Schedules, func(a, b *messages.ScheduleInfo) int { return strings.Compare(a.Socket, b.Socket) })
+	if err == nil && (m.Named || m.Name != "") {
+		err = o.listNamed(bounded, m, user, id, groups, response)
 	}
-	if id != "" && len(response.Schedules) == 0 {
+	switch {
+	case err != nil:
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	case len(response.Schedules) > 0:
+	case m.Name != "":
+		return nil, noSchedule(op, m.Socket, m.Name)
+	case id != "" && !m.Named:
 		return nil, messages.Errorf(messages.NotFound, op, "socket "+m.Socket, "the socket has no schedule").
 			WithHint("add one: flowcli update socket -n %s --interval 5s --scheduled", m.Socket)
 	}
-	slices.SortFunc(response.Schedules, func(a, b *messages.ScheduleInfo) int { return strings.Compare(a.Socket, b.Socket) })
 	return connect.NewResponse(response), nil
 }
 

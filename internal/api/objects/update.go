@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -63,6 +64,9 @@ func (o *Service) update(ctx context.Context, op string, m *messages.UpdateReque
 	if err := o.checkBlobStore(ctx, op, m); err != nil {
 		return nil, err
 	}
+	if err := o.checkBackup(ctx, op, m); err != nil {
+		return nil, err
+	}
 	if err := o.checkTicks(ctx, op, m); err != nil {
 		return nil, err
 	}
@@ -70,7 +74,7 @@ func (o *Service) update(ctx context.Context, op string, m *messages.UpdateReque
 		return o.updateTask(ctx, op, m)
 	}
 	if changesCode(m) {
-		return o.updateCode(ctx, op, m)
+		return o.updateCode(ctx, op, m, false)
 	}
 	if err := o.sendGrace(ctx, op, m); err != nil {
 		return nil, err
@@ -85,7 +89,8 @@ func changesCode(m *messages.UpdateRequest) bool {
 // updateCode changes what a processor runs: the functions of the new code go
 // along with the command. It holds for the version that was read, so that two
 // changes at once cannot pair one's branch with the other's functions.
-func (o *Service) updateCode(ctx context.Context, op string, m *messages.UpdateRequest) (*messages.ObjectResponse, error) {
+// followSettings is as in ControlRequest.
+func (o *Service) updateCode(ctx context.Context, op string, m *messages.UpdateRequest, followSettings bool) (*messages.ObjectResponse, error) {
 	var inspected *messages.Processor // the settings for which commit and functions were read
 	var commit string
 	var functions []*messages.Function
@@ -98,7 +103,7 @@ func (o *Service) updateCode(ctx context.Context, op string, m *messages.UpdateR
 		if err := setFields(merged, m.Object, m.Fields); err != nil {
 			return nil, messages.Errorf(messages.Invalid, op, subjectOf(m.Kind, m.Name), "%v", err)
 		}
-		update := &messages.Update{Kind: m.Kind, Name: object.Id, Object: merged, Fields: append(slices.Clone(m.Fields), resolvedCommit), Expect: m.Expect}
+		update := &messages.Update{Kind: m.Kind, Name: object.Id, Object: merged, Fields: append(slices.Clone(m.Fields), resolvedCommit), Expect: m.Expect, SkipCanary: m.SkipCanary}
 		if update.Expect == 0 {
 			update.Expect = object.Version
 		}
@@ -122,6 +127,15 @@ func (o *Service) updateCode(ctx context.Context, op string, m *messages.UpdateR
 		if err := o.protectCode(ctx, op, object, update, m.Force); err != nil {
 			return nil, err
 		}
+		if followSettings {
+			err := o.reads.View(ctx, func(view kv.View, _ uint64) error {
+				update.Settings = stagedSettings(view, merged, functions)
+				return nil
+			})
+			if err != nil {
+				return nil, err
+			}
+		}
 		response, err := o.change(ctx, update)
 		if m.Expect == 0 && errors.Is(err, messages.Conflict) && try < maxUpdateTries {
 			moved, again := o.find(ctx, op, m.Kind, m.Name)
@@ -137,9 +151,9 @@ func (o *Service) Control(ctx context.Context, request *connect.Request[messages
 	m := request.Msg
 	subject := subjectOf(messages.Kind_KIND_PROCESSOR, m.Processor)
 	status, ok := map[string]string{"start": "running", "stop": "stopped", "pause": "paused", "resume": "running", "restart": "running"}[m.Action]
-	if !ok {
+	if !ok && m.Action != "rollback" {
 		return nil, messages.Errorf(messages.Invalid, "control", subject, "unknown action %q", m.Action).
-			WithHint("valid actions are start, stop, pause, resume and restart")
+			WithHint("valid actions are start, stop, pause, resume, restart and rollback")
 	}
 	limit := rpc.Patience
 	if m.Action == "restart" {
@@ -151,9 +165,12 @@ func (o *Service) Control(ctx context.Context, request *connect.Request[messages
 		response *messages.ObjectResponse
 		err      error
 	)
-	if m.Action == "restart" {
-		response, err = o.restart(bounded, m.Processor, status, m.Force)
-	} else {
+	switch m.Action {
+	case "restart":
+		response, err = o.restart(bounded, m, status)
+	case "rollback":
+		response, err = o.rollback(bounded, m.Processor)
+	default:
 		response, err = o.update(bounded, m.Action, &messages.UpdateRequest{
 			Kind: messages.Kind_KIND_PROCESSOR, Name: m.Processor, Object: &messages.Object{RequestedStatus: status}, Fields: []string{requestedStatus}})
 	}
@@ -161,16 +178,16 @@ func (o *Service) Control(ctx context.Context, request *connect.Request[messages
 }
 
 // restart reads the processor's reference again, and runs what it stands for now.
-func (o *Service) restart(ctx context.Context, name, status string, force bool) (*messages.ObjectResponse, error) {
-	object, err := o.find(ctx, "restart", messages.Kind_KIND_PROCESSOR, name)
+func (o *Service) restart(ctx context.Context, m *messages.ControlRequest, status string) (*messages.ObjectResponse, error) {
+	object, err := o.find(ctx, "restart", messages.Kind_KIND_PROCESSOR, m.Processor)
 	if err != nil {
 		return nil, err
 	}
-	update := &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: object.Id, Object: &messages.Object{RequestedStatus: status}, Fields: []string{requestedStatus}, Force: force}
+	update := &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: object.Id, Object: &messages.Object{RequestedStatus: status}, Fields: []string{requestedStatus}, Force: m.Force, SkipCanary: m.SkipCanary}
 	if object.GetProcessor().GetBuiltinEcho() {
 		return o.update(ctx, "restart", update)
 	}
-	return o.updateCode(ctx, "restart", update)
+	return o.updateCode(ctx, "restart", update, m.FollowSettings)
 }
 
 // setFields copies the named fields from one object to another: "enabled", or

@@ -30,7 +30,9 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 	hooks, blobs := sets(command, model.UsesWebhooks), sets(command, model.UsesBlobSettings)
 	auto := adds(command, model.UsesAuto)
 	managed := adds(command, (*messages.Processor).GetManageSockets)
-	if !managed && !auto && !chooses && !resources && !hooks && !blobs && !apps && !needs && !secrets && !placing && !forces && !builds && !fences && !keys {
+	pools := sets(command, model.UsesPoolLimits)
+	rollouts := adds(command, model.UsesRollouts)
+	if !rollouts && !pools && !managed && !auto && !chooses && !resources && !hooks && !blobs && !apps && !needs && !secrets && !placing && !forces && !builds && !fences && !keys {
 		return nil
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
@@ -44,6 +46,11 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 				return refusal
 			}
 		}
+		if pools {
+			if refusal := model.KnowsPoolLimits(view, "change", "the configuration"); refusal != nil {
+				return refusal
+			}
+		}
 		if blobs {
 			if refusal := model.KnowsBlobSettings(view, "change", "the configuration"); refusal != nil {
 				return refusal
@@ -51,6 +58,11 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 		}
 		if apps {
 			if refusal := model.KnowsApps(view, "add processor", ""); refusal != nil {
+				return refusal
+			}
+		}
+		if rollouts {
+			if refusal := model.KnowsRollouts(view, "add processor", ""); refusal != nil {
 				return refusal
 			}
 		}

@@ -78,6 +78,13 @@ func (r *reading) model() []*Table {
 			column("processors", "json", "list of processor names, in which * matches any text", func(o object) any { return o.GetQuota().Processors }),
 			column("cpus", "real", "limit on CPUs; 0 for no limit", func(o object) any { return o.GetQuota().Cpus }),
 			column("resources", "json", "limits on named resources", func(o object) any { return resourcesJSON(o.GetQuota().Resources) })),
+		r.table("source", "a reader that turns messages into calls", messages.Kind_KIND_SOURCE, nil,
+			column("origin", "text", "connection and topic, queue or table", func(o object) any { return o.GetSource().From }),
+			column("target", "text", "socket or queue that gets the calls", func(o object) any { return o.GetSource().To }),
+			column("calls", "integer", "messages that became calls", func(o object) any { return o.GetSource().Report.GetCounts().GetCalls() }),
+			column("dead_letters", "integer", "messages that became dead letters", func(o object) any { return o.GetSource().Report.GetCounts().GetDeadLetters() }),
+			column("lag", "integer", "messages that are not yet read", func(o object) any { return o.GetSource().Report.GetLag() }),
+			column("description", "text", "free-form description", func(o object) any { return o.GetSource().Description })),
 		r.table("sink", "a destination for completed calls", messages.Kind_KIND_SINK, nil, sinkColumns()...),
 		r.table("token", "a credential that lets a program act as a user", messages.Kind_KIND_TOKEN, []messages.Kind{kindUser}, r.tokenColumns()...),
 	}

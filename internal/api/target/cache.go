@@ -39,6 +39,8 @@ type function struct {
 	saved     string // the document of a saved workflow
 	class     string // for an actor's method, the processor's ID and the class's name
 	edition   uint32 // as in Task.edition
+
+	Tables map[string]int32 // as in GetEditionResponse.tables
 }
 
 // Edition returns the edition of the socket's code. Code without a project table uses edition 1.
@@ -161,6 +163,7 @@ func readFunction(view kv.View, socket *messages.Object) (f function) {
 		class, _ := messages.SplitMethod(task.GetTask().GetFunction())
 		f.class = socket.GetSocket().GetProcessor() + "/" + class
 	}
+	f.Tables = tableParameters(view, task)
 	f.saved = savedTree(processor, socket.GetSocket().GetFunction())
 	if f.unchecked = !ok || takesAll(processor, task); !f.unchecked {
 		f.signature = signature{function: socket.GetSocket().GetFunction(), parameters: givenByCaller(model.TaskArguments(view, task.Id))}

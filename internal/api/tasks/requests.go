@@ -20,6 +20,7 @@ const opRequest = "submit to"
 // RequestGuard checks the permissions of a processor's account.
 type RequestGuard interface {
 	AllowRequest(ctx context.Context, processor string, request *messages.RunRequest) error
+	AllowEvent(ctx context.Context, processor, call, event string) (anyOwner bool, err error)
 	Closed() bool
 }
 
@@ -53,12 +54,19 @@ func (t *Service) ResolveRequests(ctx context.Context, guard RequestGuard, from 
 }
 
 func (t *Service) resolveRequest(ctx context.Context, guard RequestGuard, from Requester, r *messages.Request) error {
+	if r.Kind.Answers() {
+		return t.resolveAnswer(ctx, guard, from, r)
+	}
 	level := t.cluster.Level()
 	if level >= messages.LevelChildren {
 		unwrap(r)
 	}
 	if err := checkOptions(level, r); err != nil {
 		return err
+	}
+	if r.Kind == messages.RequestKind_REQUEST_STEP { // it runs the function's own code, so it needs no permission
+		r.Partition = uint32(from.Call.Partition())
+		return nil
 	}
 	run, resolve := &messages.RunRequest{Socket: r.Target}, t.resolveCall
 	if r.Kind == messages.RequestKind_REQUEST_WORKFLOW {

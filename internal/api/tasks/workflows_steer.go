@@ -21,7 +21,7 @@ import (
 )
 
 // MaxReason limits the reason for refusing an event, in bytes.
-const MaxReason = 4096
+const MaxReason = messages.MaxRefusal
 
 // Workflows controls running workflows and reruns completed ones.
 type Workflows struct{ *Service }
@@ -47,10 +47,7 @@ func (w *Workflows) steer(ctx context.Context, op string, request *connect.Reque
 
 // Answer answers an event that a workflow waits for.
 func (w *Workflows) Answer(ctx context.Context, request *connect.Request[messages.AnswerRequest]) (*connect.Response[messages.CallInfo], error) {
-	if len(request.Msg.AnswerId) > messages.MaxName {
-		return nil, messages.Errorf(messages.Invalid, "answer", "workflow "+request.Msg.Id, "the answer ID is too long: %d bytes (limit %d)", len(request.Msg.AnswerId), messages.MaxName)
-	}
-	if err := w.Calls.Blobs.Importer(ctx).Text(request.Msg.Data).Err(); err != nil {
+	if err := w.importAnswer(ctx, "answer", "workflow "+request.Msg.Id, request.Msg); err != nil {
 		return nil, err
 	}
 	var response *connect.Response[messages.CallInfo]
@@ -72,33 +69,52 @@ func (w *Workflows) Answer(ctx context.Context, request *connect.Request[message
 func (w *Workflows) answer(ctx context.Context, m *messages.AnswerRequest, header http.Header) (*connect.Response[messages.CallInfo], error) {
 	const op = "answer"
 	return w.change(ctx, op, m.Id, m.Owner, header, func(ctx context.Context, id messages.CallID, who string) (proto.Message, error) {
-		subject := "workflow " + m.Id
-		answer := &messages.Answer{Workflow: id.Bytes(), Event: m.Event, Path: m.Path, Refuse: m.Refuse, Reason: m.Reason, By: who}
-		if w.cluster.Level() >= messages.LevelDurable {
-			if answer.Id = m.AnswerId; answer.Id == "" {
-				answer.Id = uuid.NewString()
-			}
-		}
-		switch {
-		case m.Event == "":
-			return nil, messages.Errorf(messages.Invalid, op, subject, "an event name is required")
-		case m.Refuse && m.Data != nil:
-			return nil, messages.Errorf(messages.Invalid, op, subject, "a rejection can include a reason, but not data; remove the data")
-		case len(m.Reason) > MaxReason:
-			return nil, messages.Errorf(messages.Invalid, op, subject, "the reason is too long: %d bytes (limit %d)", len(m.Reason), MaxReason)
-		case m.Data == nil:
-			return answer, nil
-		}
-		value, err := spread.Value([]byte(m.GetData()))
+		answer, err := w.answerCommand(ctx, op, "workflow "+m.Id, id.Partition(), m, who)
 		if err != nil {
-			return nil, messages.Errorf(messages.Invalid, op, subject, "%v", err).WithHint("data must be valid JSON")
-		}
-		if err := target.CheckSize(op, subject, messages.Only(value)); err != nil {
 			return nil, err
 		}
-		answer.Value = value
-		return answer, w.cluster.Stow(ctx, id.Partition(), messages.MaxInline, true, []*[]byte{&answer.Value})
+		answer.Workflow = id.Bytes()
+		return answer, nil
 	})
+}
+
+// importAnswer validates an answer's ID, and imports the blobs in its value.
+func (w *Workflows) importAnswer(ctx context.Context, op, subject string, m *messages.AnswerRequest) error {
+	if len(m.AnswerId) > messages.MaxName {
+		return messages.Errorf(messages.Invalid, op, subject, "the answer ID is too long: %d bytes (limit %d)", len(m.AnswerId), messages.MaxName)
+	}
+	return w.Calls.Blobs.Importer(ctx).Text(m.Data).Err()
+}
+
+// answerCommand returns an answer without its receiver, and uploads a large value to a partition.
+func (w *Workflows) answerCommand(ctx context.Context, op, subject string, to messages.GroupID, m *messages.AnswerRequest, who string) (*messages.Answer, error) {
+	answer := &messages.Answer{Event: m.Event, Path: m.Path, Refuse: m.Refuse, Reason: m.Reason, By: who}
+	if w.cluster.Level() >= messages.LevelDurable {
+		if answer.Id = m.AnswerId; answer.Id == "" {
+			answer.Id = uuid.NewString()
+		}
+	}
+	answer.AnyOwner = w.cluster.Level() >= messages.LevelAsks &&
+		w.Calls.May(ctx, messagesconnect.WorkflowsAnswerSocketProcedure, &messages.AnswerSocketRequest{Event: m.Event})
+	switch {
+	case m.Event == "":
+		return nil, messages.Errorf(messages.Invalid, op, subject, "an event name is required")
+	case m.Refuse && m.Data != nil:
+		return nil, messages.Errorf(messages.Invalid, op, subject, "a rejection can include a reason, but not data; remove the data")
+	case len(m.Reason) > MaxReason:
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the reason is too long: %d bytes (limit %d)", len(m.Reason), MaxReason)
+	case m.Data == nil:
+		return answer, nil
+	}
+	value, err := spread.Value([]byte(m.GetData()))
+	if err != nil {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "%v", err).WithHint("data must be valid JSON")
+	}
+	if err := target.CheckSize(op, subject, messages.Only(value)); err != nil {
+		return nil, err
+	}
+	answer.Value = value
+	return answer, w.cluster.Stow(ctx, to, messages.MaxInline, true, []*[]byte{&answer.Value})
 }
 
 // change sends a command about a workflow to its partition, and returns the workflow. If the command was

@@ -25,6 +25,17 @@ type Source struct {
 
 	Blobs      Blobs  // optional
 	KnownBlobs []byte // the hashes of the blobs whose data is omitted
+	Sink       Sink   // optional
+}
+
+// Sink stores the data of a backup's blobs outside the backup.
+type Sink interface {
+	// Begin is called once, before the first byte of the backup is written.
+	Begin(header archive.Header, blobs []messages.Reference) error
+	// Has reports whether a blob is already stored.
+	Has(blob.Hash) bool
+	// Put stores a blob, or returns blob.ErrMismatch. It is called concurrently.
+	Put(ctx context.Context, r messages.Reference, data io.Reader) error
 }
 
 // ErrGrown means that partitions were added, so that a backup would lack them. Write returns it
@@ -70,13 +81,12 @@ func write(ctx context.Context, source Source, after []*messages.Position, to io
 			return err
 		}
 	}
-	now := func(id messages.GroupID) (uint64, error) { return source.ReadIndex(ctx, id) }
 	if len(after) > 0 { // must be read before the log ends below
-		if header.Whole, err = logEnds(now, header.Groups); err != nil {
+		if header.Whole, err = source.LogEnds(ctx); err != nil {
 			return err
 		}
 	}
-	last, err := logEnds(now, header.Groups)
+	last, err := source.LogEnds(ctx)
 	if err != nil {
 		return err
 	}
@@ -91,6 +101,11 @@ func write(ctx context.Context, source Source, after []*messages.Position, to io
 		return err
 	}
 	header.Blobs, header.LostBlobs = len(blobs.refs), blobs.countOmitted()
+	if source.Sink != nil {
+		if err := source.Sink.Begin(header, blobs.refs); err != nil {
+			return err
+		}
+	}
 	w, err := archive.NewWriter(to, header)
 	if err == nil {
 		err = w.ListBlobs(blobs.refs)
@@ -113,11 +128,12 @@ func write(ctx context.Context, source Source, after []*messages.Position, to io
 	return w.Close()
 }
 
-// logEnds returns the current end of each group's log.
-func logEnds(now func(messages.GroupID) (uint64, error), groups int) (all []uint64, err error) {
-	all = make([]uint64, groups)
+// LogEnds returns the current end of each group's log.
+func (s Source) LogEnds(ctx context.Context) ([]uint64, error) {
+	all := make([]uint64, s.Header.Groups)
 	for i := range all {
-		if all[i], err = now(messages.GroupID(i)); err != nil {
+		var err error
+		if all[i], err = s.ReadIndex(ctx, messages.GroupID(i)); err != nil {
 			return nil, err
 		}
 	}

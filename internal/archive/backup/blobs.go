@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/archive"
@@ -32,6 +33,8 @@ type Blobs interface {
 const (
 	opBackup     = "back up network"
 	recordsLimit = 4096 // per query
+	// concurrentPuts is how many blobs are sent to a Sink concurrently.
+	concurrentPuts = 8
 	// logLeaseStep is the precision of an incremental backup's lease. Backups within one step share a
 	// lease. One more step allows for differences between the partitions' clocks.
 	logLeaseStep = int64(30 * time.Second / time.Microsecond)
@@ -85,15 +88,12 @@ func (s *blobSet) prepare(ctx context.Context) error {
 // findLost finds the blobs that neither the network nor the client has. They must be known before the
 // backup starts, because its list of blobs comes first.
 func (s *blobSet) findLost(ctx context.Context) error {
-	known := map[blob.Hash]bool{}
-	for hash := range slices.Chunk(s.KnownBlobs, len(blob.Hash{})) {
-		known[blob.Hash(hash)] = true
-	}
+	known := s.known()
 	s.lost = map[partitionBlob]bool{}
 	for group := messages.GroupID(1); int(group) < s.Header.Groups; group++ {
 		var records []*messages.BlobRecord
 		err := s.eachRecord(ctx, group, func(b *messages.BlobRecord) {
-			if b.Sealed != nil && !known[b.Reference().Hash] {
+			if b.Sealed != nil && !known(b.Reference().Hash) {
 				records = append(records, b)
 			}
 		})
@@ -105,6 +105,18 @@ func (s *blobSet) findLost(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// known returns a function that reports whether the destination already has a blob.
+func (s *blobSet) known() func(blob.Hash) bool {
+	if s.Sink != nil {
+		return s.Sink.Has
+	}
+	known := map[blob.Hash]bool{}
+	for hash := range slices.Chunk(s.KnownBlobs, len(blob.Hash{})) {
+		known[blob.Hash(hash)] = true
+	}
+	return func(h blob.Hash) bool { return known[h] }
 }
 
 // countOmitted returns the number of lost blobs that no other partition provides.
@@ -243,39 +255,50 @@ func sealedBy(e raftstore.Entry) (refs []messages.Reference, at int64, err error
 
 // write writes the data of the blobs that the client lacks.
 func (s *blobSet) write(ctx context.Context, w *archive.Writer) error {
-	for hash := range slices.Chunk(s.KnownBlobs, len(blob.Hash{})) {
-		delete(s.in, blob.Hash(hash))
+	copies, ctx := errgroup.WithContext(ctx)
+	copies.SetLimit(1)
+	put := func(_ context.Context, r messages.Reference, data io.Reader) error { return w.Blob(r, data) }
+	if s.Sink != nil {
+		put = s.Sink.Put
+		copies.SetLimit(concurrentPuts)
 	}
+	known := s.known()
 	for _, r := range s.refs {
-		if s.in[r.Hash] == nil {
-			continue
+		if !known(r.Hash) {
+			copies.Go(func() error { return s.explain(ctx, r, s.copy(ctx, put, r)) })
 		}
-		switch err := s.copy(ctx, w, r); {
-		case errors.Is(err, messages.Gone) && !s.full:
-			return errDropped
-		case errors.Is(err, messages.Gone):
-			if err := s.lease.renew(ctx); err != nil {
-				return err
-			}
-			return messages.Errorf(messages.NotFound, opBackup, "", "blob %x (%d bytes) was found to be lost or damaged during the backup", r.Hash, r.Size).
-				WithHint("run the backup again, which then leaves the blob out")
-		case errors.Is(err, blob.ErrMismatch):
-			return messages.Errorf(messages.Unavailable, opBackup, "", "a copy of blob %x is damaged", r.Hash).
-				WithHint("if the blob is in S3, delete its object. Then run the backup again")
-		case err != nil:
+	}
+	return copies.Wait()
+}
+
+// explain converts the error of copying a blob.
+func (s *blobSet) explain(ctx context.Context, r messages.Reference, err error) error {
+	switch {
+	case errors.Is(err, messages.Gone) && !s.full:
+		return errDropped
+	case errors.Is(err, messages.Gone):
+		if err := s.lease.renew(ctx); err != nil {
 			return err
 		}
+		return messages.Errorf(messages.NotFound, opBackup, "", "blob %x (%d bytes) was found to be lost or damaged during the backup", r.Hash, r.Size).
+			WithHint("run the backup again, which then leaves the blob out")
+	case errors.Is(err, blob.ErrMismatch):
+		return messages.Errorf(messages.Unavailable, opBackup, "", "a copy of blob %x is damaged", r.Hash).
+			WithHint("if the blob is in S3, delete its object. Then run the backup again")
 	}
-	return nil
+	return err
 }
 
 // copy writes a blob from the first partition that can read it.
-func (s *blobSet) copy(ctx context.Context, w *archive.Writer, r messages.Reference) (failure error) {
+func (s *blobSet) copy(ctx context.Context, put func(context.Context, messages.Reference, io.Reader) error, r messages.Reference) (failure error) {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	for _, group := range s.in[r.Hash] {
 		data, err := s.Blobs.OpenVerified(ctx, group, r)
 		if err == nil {
 			defer data.Close()
-			return w.Blob(r, data)
+			return put(ctx, r, data)
 		}
 		if failure == nil || !errors.Is(err, messages.Gone) {
 			failure = err

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
@@ -31,6 +32,9 @@ const (
 	errorFlag   = 1 << 31 // set in a length if the part is an error message
 	maxPart     = messages.MaxEntryBytes + 64<<10
 	entryPrefix = 8 + 8 + 8 + 1
+
+	// goneMark starts an error part of kind Gone, after which the client needs a full backup.
+	goneMark = "gone: "
 )
 
 // Serve handles one connection from Request, and closes it. It calls hold to take the snapshot.
@@ -97,7 +101,9 @@ func (p *partWriter) end(why error) error {
 	text := ""
 	n := uint32(0)
 	if why != nil {
-		text = why.Error()
+		if text = why.Error(); errors.Is(why, messages.Gone) {
+			text = goneMark + text
+		}
 		text = text[:min(len(text), maxPart)]
 		n = errorFlag | uint32(len(text))
 	}
@@ -171,6 +177,9 @@ func (c *peerSnapshot) request(ctx context.Context, question []byte, take func([
 			return err
 		}
 		if n&errorFlag != 0 {
+			if text, gone := strings.CutPrefix(string(b), goneMark); gone {
+				return messages.Errorf(messages.Gone, "read another node's log", "", "%s", text)
+			}
 			return errors.New(string(b))
 		}
 		if err := take(b); err != nil {

@@ -57,8 +57,8 @@ func TestSnapshotIsServedToAnotherNode(t *testing.T) {
 	if err := c.State(t.Context(), &state); err != nil || !bytes.Equal(state.Bytes(), held.bytes) {
 		t.Errorf("%d bytes of state, %v", state.Len(), err)
 	}
-	held.broken = errors.New("its disk fails")
-	if err := c.Entries(t.Context(), take); err == nil || !strings.Contains(err.Error(), "its disk fails") {
+	held.broken = messages.Errorf(messages.Gone, "", "", "its log was cut")
+	if err := c.Entries(t.Context(), take); !errors.Is(err, messages.Gone) || !strings.Contains(err.Error(), "its log was cut") {
 		t.Errorf("got %v", err)
 	}
 	c.Close()

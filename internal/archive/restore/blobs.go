@@ -32,6 +32,7 @@ type blobFiles struct {
 	survivors []string    // the data directories of a recovery
 	found     map[blob.Hash]bool
 	listed    map[blob.Hash]bool // by the backup or its log
+	held      bool               // the found blobs are already synced
 }
 
 // attach makes f receive the blobs of a backup, or of a part of its log.
@@ -108,7 +109,7 @@ func (f *blobFiles) hold(group messages.GroupID, view kv.View, lost *LostBlobs) 
 	if len(missing) > 0 {
 		lost.Calls = append(lost.Calls, callsNaming(view, missing)...)
 	}
-	if f.store == nil {
+	if f.store == nil || f.held {
 		return nil
 	}
 	return errors.Join(f.store.Hold(group, present)...)

@@ -83,7 +83,7 @@ func (w *world) do(group messages.GroupID, m proto.Message) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	for {
 		r, _, err := w.groups[group].Propose(ctx, c)

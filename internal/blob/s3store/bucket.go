@@ -1,4 +1,4 @@
-// Package s3store implements blob.Bucket with the AWS SDK.
+// Package s3store implements blob.Bucket and blob.Archive with the AWS SDK.
 package s3store
 
 import (
@@ -129,15 +129,17 @@ func (b *bucket) Delete(ctx context.Context, key string) error {
 }
 
 func (b *bucket) List(ctx context.Context, prefix string, visit func(key string)) error {
-	for pages := s3.NewListObjectsV2Paginator(b.client, &s3.ListObjectsV2Input{Bucket: &b.name, Prefix: b.key(prefix)}); pages.HasMorePages(); {
+	return b.Scan(ctx, prefix, "", func(key string) bool { visit(key); return true })
+}
+
+// eachPage calls visit for each page of a listing, until it returns false.
+func (b *bucket) eachPage(ctx context.Context, request *s3.ListObjectsV2Input, visit func(*s3.ListObjectsV2Output) bool) error {
+	for pages := s3.NewListObjectsV2Paginator(b.client, request); pages.HasMorePages(); {
 		ctx, cancel := context.WithTimeout(ctx, idleTimeout)
 		page, err := pages.NextPage(ctx)
 		cancel()
-		if err != nil {
+		if err != nil || !visit(page) {
 			return describe(err)
-		}
-		for _, object := range page.Contents {
-			visit(strings.TrimPrefix(aws.ToString(object.Key), b.prefix))
 		}
 	}
 	return nil
@@ -154,6 +156,8 @@ func describe(err error) error {
 		return err
 	case refused.ErrorCode() == "NoSuchKey" || refused.ErrorCode() == "InvalidRange":
 		return fs.ErrNotExist
+	case refused.ErrorCode() == "PreconditionFailed":
+		return fs.ErrExist
 	case refused.ErrorCode() == "PermanentRedirect":
 		return errors.New("the bucket is in another region; add region=REGION to the address")
 	}

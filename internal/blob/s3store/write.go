@@ -41,12 +41,7 @@ func requireETag(tag *string) error {
 func (b *bucket) Put(ctx context.Context, key string, data io.ReaderAt, size int64) error {
 	if size > b.putPart {
 		return b.multipart(ctx, key, size, b.putPart, func(ctx context.Context, p part) (*string, error) {
-			out, err := b.client.UploadPart(ctx, &s3.UploadPartInput{Bucket: &b.name, Key: b.key(key), UploadId: p.upload, PartNumber: &p.number, Body: io.NewSectionReader(data, p.offset, p.size),
-				ContentMD5: digest(data, p.offset, p.size)})
-			if err != nil {
-				return nil, err
-			}
-			return out.ETag, nil
+			return b.sendPart(ctx, key, p, data)
 		})
 	}
 	ctx, cancel := withTimeFor(ctx, size)
@@ -97,7 +92,38 @@ type part struct {
 func partSize(size, minimum int64) int64 { return max(minimum, (size+maxParts-1)/maxParts) }
 
 // multipart creates an object from parts. The function send writes one part, and returns its ETag.
-func (b *bucket) multipart(ctx context.Context, key string, size, minPart int64, send func(context.Context, part) (*string, error)) (err error) {
+func (b *bucket) multipart(ctx context.Context, key string, size, minPart int64, send func(context.Context, part) (*string, error)) error {
+	return b.upload(ctx, key, nil, func(upload *string) ([]types.CompletedPart, error) {
+		each := partSize(size, minPart)
+		parts := make([]types.CompletedPart, (size+each-1)/each)
+		senders, sending := errgroup.WithContext(ctx)
+		senders.SetLimit(concurrentParts)
+		for i := int64(0); i < int64(len(parts)) && sending.Err() == nil; i++ {
+			senders.Go(func() error {
+				ctx, cancel := withTimeFor(sending, each)
+				defer cancel()
+				p := part{upload, int32(i + 1), i * each, min(each, size-i*each)}
+				tag, err := send(ctx, p)
+				parts[i] = types.CompletedPart{ETag: tag, PartNumber: &p.number}
+				return cmp.Or(describe(err), requireETag(tag))
+			})
+		}
+		return parts, cmp.Or(senders.Wait(), ctx.Err())
+	})
+}
+
+// sendPart uploads a range of data, and returns its ETag.
+func (b *bucket) sendPart(ctx context.Context, key string, p part, data io.ReaderAt) (*string, error) {
+	out, err := b.client.UploadPart(ctx, &s3.UploadPartInput{Bucket: &b.name, Key: b.key(key), UploadId: p.upload, PartNumber: &p.number, Body: io.NewSectionReader(data, p.offset, p.size),
+		ContentMD5: digest(data, p.offset, p.size)})
+	if err != nil {
+		return nil, err
+	}
+	return out.ETag, nil
+}
+
+// upload starts a multipart upload, and completes it with the parts that send writes.
+func (b *bucket) upload(ctx context.Context, key string, ifNoneMatch *string, send func(upload *string) ([]types.CompletedPart, error)) (err error) {
 	creating, cancel := context.WithTimeout(ctx, idleTimeout)
 	defer cancel()
 	upload, err := b.client.CreateMultipartUpload(creating, &s3.CreateMultipartUploadInput{Bucket: &b.name, Key: b.key(key)})
@@ -112,27 +138,14 @@ func (b *bucket) multipart(ctx context.Context, key string, size, minPart int64,
 			_, _ = b.client.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &b.name, Key: b.key(key), UploadId: upload.UploadId})
 		}
 	}()
-	each := partSize(size, minPart)
-	parts := make([]types.CompletedPart, (size+each-1)/each)
-	senders, sending := errgroup.WithContext(ctx)
-	senders.SetLimit(concurrentParts)
-	for i := int64(0); i < int64(len(parts)) && sending.Err() == nil; i++ {
-		senders.Go(func() error {
-			ctx, cancel := withTimeFor(sending, each)
-			defer cancel()
-			p := part{upload.UploadId, int32(i + 1), i * each, min(each, size-i*each)}
-			tag, err := send(ctx, p)
-			parts[i] = types.CompletedPart{ETag: tag, PartNumber: &p.number}
-			return cmp.Or(describe(err), requireETag(tag))
-		})
-	}
-	if err := cmp.Or(senders.Wait(), ctx.Err()); err != nil {
+	parts, err := send(upload.UploadId)
+	if err != nil {
 		return err
 	}
 	completing, stop := context.WithTimeout(ctx, completeTimeout)
 	defer stop()
 	out, err := b.client.CompleteMultipartUpload(completing, &s3.CompleteMultipartUploadInput{Bucket: &b.name, Key: b.key(key), UploadId: upload.UploadId,
-		MultipartUpload: &types.CompletedMultipartUpload{Parts: parts}})
+		MultipartUpload: &types.CompletedMultipartUpload{Parts: parts}, IfNoneMatch: ifNoneMatch})
 	if err != nil {
 		return describe(err)
 	}

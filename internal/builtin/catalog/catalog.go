@@ -16,10 +16,20 @@ const (
 	Mail  = "mail"
 	Files = "files"
 	S3    = "s3"
+
+	Kafka    = "kafka"
+	RabbitMQ = "rabbitmq"
+	SQS      = "sqs"
 )
 
+// Check is the function with which every connection tests its settings.
+const Check = "check"
+
+// MaxContent limits the content that a connection reads or sends, in bytes.
+const MaxContent = 16 << 20
+
 // Connections returns the sources from which users create processors.
-func Connections() []string { return []string{HTTP, SQL, Mail, Files, S3} }
+func Connections() []string { return []string{HTTP, SQL, Mail, Files, S3, Kafka, RabbitMQ, SQS} }
 
 // Commit returns the version of a source's contract. Later releases keep serving it.
 func Commit(source string) string { return source + "/1" }
@@ -27,6 +37,25 @@ func Commit(source string) string { return source + "/1" }
 // Functions returns the functions of a source, or nil if there is no such source. A parameter's
 // default is JSON.
 func Functions(source string) []*messages.Function {
+	functions := OriginalFunctions(source)
+	switch source {
+	case HTTP:
+		functions[0].Doc += " With paginate, the body is the list of the items of all pages."
+		functions[0].Parameters = append(functions[0].Parameters,
+			optional("body_format", "string", `"auto"`), optional("response_format", "string", `"auto"`), optional("accept_status", "integer integer[]", "[]"),
+			optional("paginate", "string", `"none"`), optional("items", "string", `""`), optional("cursor", "string", `""`),
+			optional("cursor_param", "string", `""`), optional("cursor_in", "string", `"query"`), optional("max_pages", "integer", "100"))
+	case Mail:
+		functions[0].Parameters = append(functions[0].Parameters, optional("attachments", "", "[]"))
+	}
+	if slices.Contains(Connections(), source) {
+		functions = append(functions, function(Check, "Tests the connection's address and credentials without changing anything, and returns ok and a message."))
+	}
+	return functions
+}
+
+// OriginalFunctions is like Functions, but omits what nodes below feature level 10 lack.
+func OriginalFunctions(source string) []*messages.Function {
 	switch source {
 	case Expr:
 		return []*messages.Function{function(messages.EvaluatorFunction, "Evaluates the expressions of a workflow step.")}
@@ -46,6 +75,10 @@ func Functions(source string) []*messages.Function {
 			optional("cc", "string string[]", "[]"), optional("bcc", "string string[]", "[]"), optional("reply_to", "string", `""`))}
 	case Files, S3:
 		return storage()
+	case Kafka, RabbitMQ, SQS:
+		return []*messages.Function{function("publish",
+			"Publishes a message, and returns when the broker has confirmed it. A value that is not a string is sent as JSON. If the call is retried, the message can be sent twice.",
+			required("value", ""), optional("topic", "string", `""`), optional("key", "string integer", `""`), optional("headers", "object", "{}"))}
 	}
 	return nil
 }
@@ -80,3 +113,12 @@ func optional(name, types, otherwise string) *messages.Parameter {
 
 // FilesNeedAdmin is the reason why other users cannot have a files connection.
 const FilesNeedAdmin = "only admins can create or change a files connection, because it reads and writes a node's disk"
+
+// ReadsBlobs reports whether a call reads the data of the blobs in one of its named arguments. The other
+// arguments only pass handles on.
+func ReadsBlobs(source, argument string, all []*messages.NamedValue) bool {
+	sendsFiles := func(v *messages.NamedValue) bool {
+		return v.Name == "body_format" && (string(v.Value) == `"multipart"` || string(v.Value) == `"base64"`)
+	}
+	return source == Mail && argument == "attachments" || source == HTTP && argument == "body" && slices.ContainsFunc(all, sendsFiles)
+}

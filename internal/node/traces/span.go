@@ -2,6 +2,7 @@ package traces
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -40,7 +41,7 @@ func requestOf(r *resourcepb.Resource, spans []*tracepb.Span) *tracepb.ResourceS
 func spanOf(c *messages.Call, place messages.Span) *tracepb.Span {
 	s := &tracepb.Span{
 		TraceId: bytes.Clone(place.Trace), SpanId: bytes.Clone(place.Span), ParentSpanId: bytes.Clone(place.Parent), TraceState: place.State,
-		Name: c.Name, Kind: tracepb.Span_SPAN_KIND_CONSUMER, StartTimeUnixNano: nanos(c.Received), EndTimeUnixNano: nanos(max(c.Finished, c.Received)),
+		Name: cmp.Or(c.Step.GetClosure().GetName(), c.Name), Kind: tracepb.Span_SPAN_KIND_CONSUMER, StartTimeUnixNano: nanos(c.Received), EndTimeUnixNano: nanos(max(c.Finished, c.Received)),
 		Attributes: []*commonpb.KeyValue{
 			text("flow.call", messages.CallIDFrom(c.Id).String()), text("flow.run", messages.CallIDFrom(c.Tracking).String()),
 			text("flow.state", strings.ToLower(c.State.String())), number("flow.attempts", int64(c.Attempt)),

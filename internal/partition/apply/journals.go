@@ -20,6 +20,8 @@ type Journals interface {
 	Completed(ctx *Context, k *socket.Socket, rec *call.Record, c *messages.Complete)
 	// Stall suspends a durable call that would otherwise be quarantined.
 	Stall(ctx *Context, k *socket.Socket, rec *call.Record, reason string)
+	// StallStep is like Completed for a step whose worker could not rebuild the closure.
+	StallStep(ctx *Context, k *socket.Socket, rec *call.Record, reason string)
 	// Cancel delivers a cancellation to a durable call that has had a lease, and writes its record.
 	Cancel(ctx *Context, k *socket.Socket, rec *call.Record, reason string)
 	// Ended is called when a durable call or a pinned child reaches its terminal state, before its
@@ -27,6 +29,10 @@ type Journals interface {
 	Ended(ctx *Context, k *socket.Socket, rec *call.Record)
 	// ChildEnded delivers the outcome of a child to its parent in this partition.
 	ChildEnded(ctx *Context, m *messages.EndedStep)
+	// SendAnswer sends a method's answer or ask to a call. id is unique to the request, and step is nil.
+	SendAnswer(ctx *Context, sender *call.Record, r *messages.Request, to, id messages.CallID, step *messages.Step)
+	// Joined is called after a durable call has become a follower, and its record is written.
+	Joined(ctx *Context, seq uint64)
 	// Drop deletes the journal of a durable call that retention is about to drop. It returns false
 	// if the call must be retained for now.
 	Drop(ctx *Context, seq uint64) bool

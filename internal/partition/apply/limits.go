@@ -33,7 +33,10 @@ const (
 const (
 	UnnamedFor = messages.ValueKept
 	MaxUnnamed = 1 << 30 // bytes per partition
-	ValueRetry = time.Second
+
+	// MaxUnnamedPerToken is one join token's share of MaxUnnamed, so that a pool cannot block the others.
+	MaxUnnamedPerToken = MaxUnnamed / 2
+	ValueRetry         = time.Second
 )
 
 // A value that has lost its last reference is deleted when both of these periods have passed. They

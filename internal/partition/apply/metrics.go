@@ -12,7 +12,7 @@ const maxCompactedRows = 1024
 
 // RecordStart records the queue time of a call that is getting its first lease.
 func (ctx *Context) RecordStart(k *socket.Socket, c *messages.Call) {
-	own, total := ctx.openRows(k)
+	own, total := ctx.openRows(k, c)
 	if own != nil {
 		own.QueueTime.Observe(ctx.Now - metric.Due(c))
 	}
@@ -22,8 +22,8 @@ func (ctx *Context) RecordStart(k *socket.Socket, c *messages.Call) {
 }
 
 // RecordRetry counts an attempt that failed or was lost, and that will be repeated.
-func (ctx *Context) RecordRetry(k *socket.Socket) {
-	own, total := ctx.openRows(k)
+func (ctx *Context) RecordRetry(k *socket.Socket, c *messages.Call) {
+	own, total := ctx.openRows(k, c)
 	if own != nil {
 		own.Retried++
 	}
@@ -34,7 +34,7 @@ func (ctx *Context) RecordRetry(k *socket.Socket) {
 
 // RecordEnd counts a call that has just completed.
 func (ctx *Context) RecordEnd(k *socket.Socket, c *messages.Call) {
-	own, total := ctx.openRows(k)
+	own, total := ctx.openRows(k, c)
 	if own == nil {
 		return
 	}
@@ -52,9 +52,9 @@ func (ctx *Context) RecordEnd(k *socket.Socket, c *messages.Call) {
 }
 
 // openRows returns the current rows of a socket and of the partition's total. A row is nil if the
-// socket's calls are not recorded in it.
-func (ctx *Context) openRows(k *socket.Socket) (own, total *metric.Row) {
-	if ctx.Partition.Level < messages.LevelMetrics || k.Stage == socket.Queue || k.Stage == socket.Workflow || messages.IsEvaluator(k.ID) {
+// call is not recorded in it.
+func (ctx *Context) openRows(k *socket.Socket, c *messages.Call) (own, total *metric.Row) {
+	if ctx.Partition.Level < messages.LevelMetrics || ctx.IsDraft(c) || k.Stage == socket.Queue || k.Stage == socket.Workflow || k.Stage == socket.Asks || messages.IsEvaluator(k.ID) {
 		return nil, nil
 	}
 	own = ctx.openRow(k.Number, &k.Metrics)

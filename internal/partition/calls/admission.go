@@ -66,10 +66,10 @@ func merges(rules *messages.KeyRules) bool {
 }
 
 // checkKeys returns the keys of a client's calls, or an error if one is bad or has too many waiting
-// calls. It returns no keys if the socket has none, or if they are not known until the calls are due.
+// calls. It returns no keys if the socket has none, or if they depend on the code that each call will run.
 func checkKeys(ctx *apply.Context, k *socket.Socket, delayed bool, calls ...*messages.Arguments) ([]keyed.ID, *messages.Error) {
 	rules := k.Config.Keys
-	if !hasKeys(k) || delayed && rules.GetCache() > 0 {
+	if !hasKeys(k) || rules.GetCache() > 0 && (delayed || ctx.Processor(k.Config.Processor).Config.GetCanary() != nil) {
 		return nil, nil
 	}
 	ids := make([]keyed.ID, len(calls))

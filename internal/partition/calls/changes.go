@@ -54,9 +54,12 @@ func checkChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) *me
 	if len(c.Requests) > messages.MaxRequests {
 		return badResult("the method submitted %d calls (limit %d)", len(c.Requests), messages.MaxRequests)
 	}
-	for _, r := range c.Requests {
+	for i, r := range c.Requests {
 		if r.Rejected != nil {
 			return call.Bound(r.Rejected)
+		}
+		if r.Kind.Answers() && (int(r.Of) > i || r.Of != 0 && c.Requests[r.Of-1].Kind.Answers()) {
+			return badResult("request %d answers the unknown request %d", r.Number, r.Of)
 		}
 		if problem := CheckRequest(r); problem != "" {
 			return badResult("%s", problem)
@@ -96,8 +99,24 @@ func CheckRequest(r *messages.Request) string {
 		if len(start.Packed) == 0 && workflow.InvalidTreeReason(messages.FeatureLevel, start.Parts, start.OnError) != "" {
 			return fmt.Sprintf("the workflow of request %d is malformed", r.Number)
 		}
+	case messages.RequestKind_REQUEST_ANSWER, messages.RequestKind_REQUEST_ASK, messages.RequestKind_REQUEST_ANSWER_SOCKET:
+		return checkAnswer(r)
 	default:
 		return fmt.Sprintf("request %d is neither a call nor a workflow", r.Number)
+	}
+	return ""
+}
+
+func checkAnswer(r *messages.Request) string {
+	hasTarget := r.Of != 0 || messages.CallIDFrom(r.Call).Partition() == messages.GroupID(r.Partition)
+	if r.Kind == messages.RequestKind_REQUEST_ANSWER_SOCKET {
+		hasTarget = r.Of == 0 && r.Socket != "" && len(r.Socket) <= apply.MaxID
+	}
+	switch {
+	case !hasTarget || r.Partition == 0 || r.Partition > messages.MaxPartitions:
+		return fmt.Sprintf("request %d has no valid target", r.Number)
+	case call.Size(r.Arguments) > messages.MaxValue || r.Arguments.Inline() > messages.MaxInline:
+		return fmt.Sprintf("the arguments of request %d are too large: %d bytes", r.Number, call.Size(r.Arguments))
 	}
 	return ""
 }
@@ -128,9 +147,19 @@ func commitChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) {
 // sendRequests sends a plain method's calls. An ID depends on the target and the arguments, so that
 // after a restore the same call has the same ID and a different call does not.
 func sendRequests(ctx *apply.Context, rec *call.Record, requests []*messages.Request) {
+	ids := make([]messages.CallID, len(requests))
 	for i, r := range requests {
 		digest := messages.AppendArguments(binary.AppendUvarint([]byte(r.Socket), uint64(len(r.Socket))), r.Arguments)
-		ctx.Send(ctx, rec, r, messages.ChildID(rec.ID(), nil, digest, uint32(i), RequestPartition(ctx, r)), nil)
+		if !r.Kind.Answers() {
+			ids[i] = messages.ChildID(rec.ID(), nil, digest, uint32(i), RequestPartition(ctx, r))
+			ctx.Send(ctx, rec, r, ids[i], nil)
+			continue
+		}
+		to := messages.CallIDFrom(r.Call)
+		if r.Of != 0 {
+			to = ids[r.Of-1]
+		}
+		ctx.Journals.SendAnswer(ctx, rec, r, to, messages.ChildID(rec.ID(), to[:], append(digest, r.Event...), uint32(i), to.Partition()), nil)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/plugs"
 	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/journal"
 	"github.com/elasticcode/flow/internal/partition/state/slot"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/state/stateindex"
@@ -44,7 +45,8 @@ func Complete(ctx *apply.Context, c *messages.Complete) (*messages.Reply, *messa
 		return stale(ctx, id), nil
 	}
 	lease := l.Leases[i]
-	if refusal := values.CheckPresent(ctx, "complete", id.String, append(resultReferences(c), storedBlobs(ctx, c.Changes.GetState())...)); refusal != nil {
+	refs := slices.Concat(resultReferences(c), storedBlobs(ctx, c.Changes.GetState()), storedBlobs(ctx, c.Changes.GetItems()...))
+	if refusal := values.CheckPresent(ctx, "complete", id.String, refs); refusal != nil {
 		return nil, refusal
 	}
 	if c.Outcome == messages.Outcome_CRASH {
@@ -72,6 +74,10 @@ func resultReferences(c *messages.Complete) []messages.Reference {
 		for _, r := range c.Changes.Requests {
 			refs = append(refs, r.Arguments.References()...)
 		}
+		for _, r := range c.Changes.Replies {
+			refs = append(refs, messages.References(r.Value)...)
+		}
+		refs = append(refs, journal.QuestionValues(c.Changes.Awaits)...)
 	}
 	return refs
 }
@@ -121,6 +127,10 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 		ctx.Journals.Completed(ctx, k, rec, c)
 		return
 	}
+	if rec.Kind.IsStep() && c.Outcome == messages.Outcome_STALLED {
+		ctx.Journals.StallStep(ctx, k, rec, c.Failure.GetMessage())
+		return
+	}
 	if plant.On(plant.SubmitOnFailure) && c.Outcome == messages.Outcome_EXCEPTION {
 		sendRequests(ctx, rec, c.Changes.GetRequests())
 	}
@@ -129,6 +139,7 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	if took, known := ran(c); known {
 		rec.Started = max(rec.Started, ctx.Now-took.Microseconds()) // the call may have been queued at its slot
 	}
+	first := isFirstAttempt(rec)
 	switch c.Outcome {
 	case messages.Outcome_OK:
 		Finish(ctx, k, rec, c)
@@ -138,6 +149,9 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 		retryOrFail(ctx, k, rec, c, FailureOf(ctx, c, "timeout"))
 	default:
 		retryOrFail(ctx, k, rec, c, FailureOf(ctx, c, "exception"))
+	}
+	if first {
+		CountForCanary(ctx, k, rec, c.Outcome != messages.Outcome_OK || rec.State == messages.CallState_FAILED)
 	}
 }
 
@@ -196,7 +210,7 @@ func FailureOf(ctx *apply.Context, c *messages.Complete, kind string) *messages.
 
 // Finish finishes a call, or fails it if the result is invalid.
 func Finish(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
-	if len(c.Workflow) > 0 && (rec.Kind.Method() || rec.Kind.Durable()) {
+	if len(c.Workflow) > 0 && (rec.Kind.Method() || rec.Kind.Durable() || rec.Kind.IsStep()) {
 		Fail(ctx, k, rec, badResult("a method or durable function cannot return a workflow; submit it instead"))
 		return
 	}
@@ -262,7 +276,7 @@ func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *mess
 		Fail(ctx, k, rec, f)
 		return
 	}
-	ctx.RecordRetry(k)
+	ctx.RecordRetry(k, rec.Call)
 	delay := Backoff(first, rec.Tries, c.Jitter)
 	if after := c.GetFailure().GetRetryAfter(); after > 0 && ctx.Partition.Level >= messages.LevelRetryAfter {
 		if delay = apply.Micros(after); ctx.Partition.Level < messages.LevelDurable {

@@ -20,10 +20,11 @@ func answerKnownArrival(ctx *apply.Context, a *messages.Arrival, content []byte)
 
 // AnswerRepeated replies to a known key, which belongs to a call, an arrival or a dropped call.
 func AnswerRepeated(ctx *apply.Context, id messages.CallID, scope messages.KeyScope, content []byte) (reply *messages.Reply, refusal *messages.Error, known bool) {
-	return answerInScope(ctx, id, scope, func() (*messages.Reply, *messages.Error, bool) { return answerKnownID(ctx, id, content) })
+	return answerInScope(ctx, id, scope, func() (*messages.Reply, *messages.Error, bool) { return AnswerKnownID(ctx, id, content) })
 }
 
-func answerKnownID(ctx *apply.Context, id messages.CallID, content []byte) (reply *messages.Reply, refusal *messages.Error, known bool) {
+// AnswerKnownID is AnswerRepeated for an ID that cannot belong to another scope.
+func AnswerKnownID(ctx *apply.Context, id messages.CallID, content []byte) (reply *messages.Reply, refusal *messages.Error, known bool) {
 	if ctx.IsNew(id) {
 		return nil, nil, false
 	}

@@ -18,7 +18,7 @@ import (
 // Drain cancels up to budget of a socket's calls, starting at a position, and sets a timer to
 // continue. It returns the number of cancelled calls.
 func Drain(ctx *apply.Context, k *socket.Socket, from uint64, budget int) int {
-	places := openCalls(ctx, k, from, budget)
+	places := OpenCalls(ctx, k, from, budget)
 	for _, p := range places {
 		endCancelled(ctx, k, withdraw(ctx, k, p, false), storedtext.SocketDeleted.At(ctx.Partition.Level))
 	}
@@ -28,8 +28,8 @@ func Drain(ctx *apply.Context, k *socket.Socket, from uint64, budget int) int {
 	return max(1, len(places))
 }
 
-// openCalls returns up to limit open calls of a socket, in order.
-func openCalls(ctx *apply.Context, k *socket.Socket, from uint64, limit int) []call.Place {
+// OpenCalls returns up to limit open calls of a socket, in order.
+func OpenCalls(ctx *apply.Context, k *socket.Socket, from uint64, limit int) []call.Place {
 	places := waitingCalls(ctx, k, from, limit)
 	if k.Counts.Running == 0 {
 		return places

@@ -82,6 +82,9 @@ func joinGroup(ctx *apply.Context, k *socket.Socket, rec *call.Record, group *ke
 	rec.Group = group.ID
 	group.Add(ctx.Tx, rec.Seq)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	if seq := rec.Seq; rec.Kind.Durable() {
+		ctx.Later(func() { ctx.Journals.Joined(ctx, seq) })
+	}
 }
 
 // debounce makes a new call the key's pending call, and restarts the quiet period. The previous

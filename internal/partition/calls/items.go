@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
@@ -9,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/item"
 	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/state/value"
 	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
@@ -16,7 +18,8 @@ import (
 
 const opAppend = "append items"
 
-// AppendItems commits items and a checkpoint of a running attempt, and fires the ITEM plugs.
+// AppendItems commits items and a checkpoint of a running attempt, and fires the ITEM plugs. A step's
+// items go to the stream of its parent.
 func AppendItems(ctx *apply.Context, c *messages.AppendItems) (*messages.Reply, *messages.Error) {
 	id := messages.CallIDFrom(c.Call)
 	l, ok := ctx.Slot(slot.Name{Session: c.Session, Slot: c.Slot})
@@ -41,32 +44,80 @@ func AppendItems(ctx *apply.Context, c *messages.AppendItems) (*messages.Reply, 
 	if refusal := values.CheckPresent(ctx, opAppend, id.String, append(storedBlobs(ctx, c.Items...), storedBlobs(ctx, c.Checkpoint)...)); refusal != nil {
 		return nil, refusal
 	}
-	k := ctx.MustSocket(rec.Socket)
+	owner := rec // of the stream that gets the items
+	if rec.Kind.IsStep() {
+		if owner, _, ok = ParentOfStep(ctx.Tx, rec); !ok {
+			return stale(ctx, id), nil
+		}
+	}
+	k := ctx.MustSocket(owner.Socket)
 	if plug := k.FullItemPlug(); plug != nil && len(c.Items) > 0 && !apply.IsExempt(ctx.Tx, k, messages.CallIDFrom(rec.Tracking)) {
 		refusal := messages.Errorf(messages.Exhausted, opAppend, "call "+id.String(), "cannot forward the generator's items yet: the queue of the receiving function %s is full (connected by plug %s)", plug.TargetName, plug.Name)
 		refusal.RetryAfter = apply.FullRetry
 		return nil, refusal
 	}
 
-	items, offset, owner := c.Items, stream.Next, value.ItemsOwner(rec.Seq)
+	items := c.Items
 	if len(c.Checkpoint) > 0 {
-		values.Exchange(ctx, owner, messages.BlobsIn(c.Checkpoint), messages.BlobsIn(item.Checkpoint(ctx.Tx, rec.Seq)))
+		values.Exchange(ctx, value.ItemsOwner(rec.Seq), messages.BlobsIn(c.Checkpoint), messages.BlobsIn(item.Checkpoint(ctx.Tx, rec.Seq)))
 		item.SetCheckpoint(ctx.Tx, rec.Seq, c.Checkpoint)
 		rec.Crashes, rec.Lost = 0, 0 // the call is making progress
 		if plant.On(plant.CheckpointBeforeItem) && len(items) > 1 {
 			items = items[:len(items)-1]
 		}
 	}
-	values.Exchange(ctx, owner, storedBlobs(ctx, items...), stream.Append(ctx.Tx, items))
 	stream.Attempt, stream.Number = c.Attempt, c.Number
-	stream.Save(ctx.Tx)
-	rec.Items, rec.Appended, rec.Expires, rec.Lastupdated = stream.Next, true, 0, ctx.Now
-	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	rec.Appended, rec.Expires, rec.Lastupdated = true, 0, ctx.Now
+	if owner != rec {
+		stream.Save(ctx.Tx)
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+		stream = item.Load(ctx.Tx, owner.Seq)
+	}
+	arrivals := addItems(ctx, k, owner, stream, items)
+	ctx.Recent.Calls.Put(ctx.Tx, owner)
 	reply := apply.Completed(false, rec)
-	for _, m := range plugs.Items(k.Config.Plugs, rec, offset, items) {
+	for _, m := range arrivals {
 		post(ctx, m)
 	}
 	return reply, nil
+}
+
+// addItems appends to a call's stream and saves it. It returns the messages for the ITEM plugs. The caller
+// writes the record.
+func addItems(ctx *apply.Context, k *socket.Socket, rec *call.Record, stream *item.Stream, items [][]byte) []*messages.Arrive {
+	offset := stream.Next
+	values.Exchange(ctx, value.ItemsOwner(rec.Seq), storedBlobs(ctx, items...), stream.Append(ctx.Tx, items))
+	stream.Save(ctx.Tx)
+	rec.Items, rec.Appended = stream.Next, true
+	if len(items) > 0 {
+		ctx.Effects = append(ctx.Effects, &messages.ItemsAdded{Call: rec.Id})
+	}
+	return plugs.Items(k.Config.Plugs, rec, offset, items)
+}
+
+// Emit appends the items of a turn that passed CheckEmitted. A turn cannot wait, so it ignores the
+// backpressure of ITEM plugs. The caller writes the record.
+func Emit(ctx *apply.Context, k *socket.Socket, rec *call.Record, items [][]byte) {
+	if len(items) == 0 {
+		return
+	}
+	for _, m := range addItems(ctx, k, rec, item.Load(ctx.Tx, rec.Seq), items) {
+		ctx.Later(func() { post(ctx, m) })
+	}
+}
+
+// CheckEmitted describes why the items of a turn cannot be stored, or returns "".
+func CheckEmitted(items [][]byte) string {
+	size := 0
+	for _, one := range items {
+		if size += len(one); !plugs.IsText(messages.LevelSteps, one) || !messages.IsJSON(one) {
+			return "an item is not JSON"
+		}
+	}
+	if len(items) > messages.MaxTurnItems || size > messages.MaxInline {
+		return fmt.Sprintf("the turn emitted %d items with %d bytes (limit %d items and %d bytes)", len(items), size, messages.MaxTurnItems, messages.MaxInline)
+	}
+	return ""
 }
 
 func checkAppend(ctx *apply.Context, rec *call.Record, c *messages.AppendItems, last uint64) *messages.Error {

@@ -22,6 +22,9 @@ func KindChanging(ctx *apply.Context, k *socket.Socket) {
 	for _, pin := range journal.Pins(ctx.Tx, p.ID) {
 		commits = append(commits, pin.Code.Commit)
 	}
+	if route := p.Config.GetCanary(); route != nil {
+		commits = append(commits, route.Code.Commit)
+	}
 	slices.Sort(commits)
 	k.KeepKinds(ctx.Tx, slices.Compact(commits))
 }

@@ -21,7 +21,7 @@ import (
 // least loaded slot: its next attempt begins. The caller writes its record.
 func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments) {
 	unexpire(ctx, rec)
-	resumes, former := rec.Resumes(), codeOf(ctx.Tx, p, rec)
+	resumes, former := rec.Resumes(), codeOf(ctx.Tx, p, k, rec)
 	if !resumes {
 		matchKind(ctx, p, k, rec, cmp.Or(rec.Step.GetCommit(), former.GetCommit()))
 	}
@@ -32,8 +32,14 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 	if rec.Large && affinity == 0 && rec.Attempt == 0 && !rec.Kind.Durable() {
 		affinity = localSlot(ctx.Tx, p, args)
 	}
+	cached := rec // the call whose coroutine a worker may have
+	if rec.Kind.IsStep() {
+		if parent, _, ok := ParentOfStep(ctx.Tx, rec); ok && rec.Attempt == 0 {
+			cached, affinity = parent, stepSlot(ctx.Tx, p, parent)
+		}
+	}
 	l := chooseSlot(ctx, p, affinity, resumes)
-	warm := rec.Affinity == uint32(l.Index)+1 && rec.Node == l.Node
+	warm := cached.Affinity == uint32(l.Index)+1 && cached.Node == l.Node
 	if rec.Kind.Durable() || rec.Kind.Method() {
 		rec.Affinity = uint32(l.Index) + 1
 	}
@@ -89,16 +95,28 @@ func stateOf(view kv.View, rec *call.Record) actor.State {
 	return actor.Load(view, keyed.Of(rec.Call))
 }
 
+// ActorState returns the state that an attempt of a call receives, or nil if it is not a method's.
+func ActorState(view kv.View, rec *call.Record) []byte { return stateOf(view, rec).JSON }
+
 // addStored adds what earlier attempts have committed to a start.
 func addStored(view kv.View, start *messages.Start, rec *call.Record, state actor.State) {
+	addState(start, rec, state)
+	if rec.Appended {
+		start.Checkpoint = item.Checkpoint(view, rec.Seq)
+	}
+}
+
+// AddActor adds the actor of a call to a start, if the call is a method.
+func AddActor(view kv.View, start *messages.Start, rec *call.Record) {
+	addState(start, rec, stateOf(view, rec))
+}
+
+func addState(start *messages.Start, rec *call.Record, state actor.State) {
 	if rec.Kind.Method() {
 		start.ActorId, start.State, start.StateTag = rec.MailboxKey, state.JSON, state.Tag
 		if messages.HasBlobs(state.JSON) {
 			start.StateId = actor.StateID(rec.ID().Partition(), keyed.Of(rec.Call)).Bytes()
 		}
-	}
-	if rec.Appended {
-		start.Checkpoint = item.Checkpoint(view, rec.Seq)
 	}
 }
 
@@ -126,18 +144,20 @@ func chooseSlot(ctx *apply.Context, p *processor.Processor, affinity uint32, res
 }
 
 // codeOf gives the code that a call runs, if it is not today's: a workflow goes on with what served when
-// it was sent.
-func codeOf(view kv.View, p *processor.Processor, rec *call.Record) *messages.Code {
+// it was sent, and a canary takes its share of the runs.
+func codeOf(view kv.View, p *processor.Processor, k *socket.Socket, rec *call.Record) *messages.Code {
 	if plant.On(plant.TodaysCode) {
 		return nil
 	}
-	code, _ := processor.CodeAt(view, p.ID, rec.GetStep().GetPinned())
-	return code
+	if version, _ := processor.VersionAt(view, p.ID, rec.GetStep().GetPinned()); version != nil {
+		return cmp.Or(CanaryCode(version.Canary, k, rec), version.Code)
+	}
+	return CanaryCode(p.Config.GetCanary(), k, rec)
 }
 
 // StartAgain is what the slot was asked to do that holds a call.
 func StartAgain(view kv.View, k *socket.Socket, p *processor.Processor, l *slot.Slot, lease slot.Lease, rec *call.Record) *messages.Start {
-	former := codeOf(view, p, rec)
+	former := codeOf(view, p, k, rec)
 	if former.GetCommit() != rec.Commit {
 		former = nil // its processor's code has been replaced since
 	}
@@ -162,6 +182,7 @@ func startEffect(group messages.GroupID, k *socket.Socket, p *processor.Processo
 		Arguments: args, Timelimit: limit, Tracking: rec.Tracking, Trace: messages.Follows(rec.Trace), BuiltinEcho: p.Config.GetBuiltinEcho(),
 		Group: uint32(group), Order: lease.Order, Again: again(rec), Code: former, Kind: rec.Kind,
 		Tries: rec.Tries, Crashes: rec.Crashes, Lost: rec.Lost, MaxRetries: uint32(retries),
+		Canary: former != nil && former.Commit == p.Config.GetCanary().GetCode().GetCommit(),
 	}
 }
 

@@ -29,7 +29,7 @@ func assignKey(ctx *apply.Context, k *socket.Socket, rec *call.Record, args *mes
 		if args == nil {
 			args = call.Arguments(ctx.Tx, rec)
 		}
-		id, problem := readKey(ctx, k, args, rec.Step.GetCommit())
+		id, problem := readKey(ctx, k, args, cachedCommit(ctx, k, rec))
 		if problem != "" {
 			return &messages.Failure{Type: messages.FailureBadKey, Message: problem}
 		}

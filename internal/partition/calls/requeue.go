@@ -96,10 +96,13 @@ func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec 
 
 // chargeCrash charges a call with the crash of its worker.
 func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	if isFirstAttempt(rec) && !rec.Kind.Durable() {
+		CountForCanary(ctx, k, rec, true)
+	}
 	rec.Crashes++
 	note := storedtext.WorkerDied.At(ctx.Partition.Level, rec.Crashes, messages.MaxCrashes, reason)
 	if rec.Crashes < messages.MaxCrashes {
-		ctx.RecordRetry(k)
+		ctx.RecordRetry(k, rec.Call)
 		requeue(ctx, k, rec, call.Retried, note)
 		return
 	}
@@ -111,7 +114,7 @@ func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason s
 	rec.Lost++
 	note := storedtext.SessionEnded.At(ctx.Partition.Level, rec.Lost, messages.MaxLost, reason)
 	if rec.Lost < messages.MaxLost {
-		ctx.RecordRetry(k)
+		ctx.RecordRetry(k, rec.Call)
 		requeue(ctx, k, rec, call.Lost, note)
 		return
 	}

@@ -13,7 +13,7 @@ import (
 // supervised, and so are their steps and the workflows that they return. A supervised call ends
 // like any other, but reports that only after its lease has ended and its own steps have reported.
 
-// Supervise makes a new step supervised if its owner is. The owner is the step's workflow, or the
+// Supervise marks a new step as supervised if its owner is. The owner is the step's workflow, or the
 // call that returned it.
 func Supervise(ctx *apply.Context, owner *call.Record, step *messages.Step, id messages.CallID) {
 	if step.Supervised = owner.Supervised(); step.Supervised {

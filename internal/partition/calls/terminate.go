@@ -20,7 +20,7 @@ import (
 // Terminate moves a call to its terminal state and sends its plugs' messages. It is the only way
 // into a terminal state. The call must have no mailbox entry or timer, and any lease must be
 // aborting. A failed call becomes a dead letter unless it is a step, in which case its workflow
-// handles the failure or becomes one.
+// handles the failure or becomes one. An ask or a draft never becomes one.
 func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state messages.CallState, e plugs.Ending) {
 	if stateindex.Of(rec.State) != stateindex.Open {
 		apply.Fail("call %s is %s and would become %s", rec.ID(), rec.State, state)
@@ -51,6 +51,9 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 		leaderEnded(ctx, k, rec)
 	}
 	if rec.Kind.Method() && rec.Scope != 0 {
+		if state == messages.CallState_FAILED {
+			keepSeenState(ctx, rec)
+		}
 		methodEnded(ctx, k, rec)
 	}
 	if rec.Blocking {
@@ -74,7 +77,7 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 		call.PutOutput(ctx.Tx, rec.Seq, e.Output)
 	}
 	values.AddNames(ctx, given)
-	if (state == messages.CallState_FAILED || state == messages.CallState_EXPIRED) && rec.Step == nil && !plant.On(plant.DeadLetterLost) {
+	if (state == messages.CallState_FAILED || state == messages.CallState_EXPIRED) && rec.Step == nil && len(rec.Asked) == 0 && !ctx.IsDraft(rec.Call) && !plant.On(plant.DeadLetterLost) {
 		retention.PutLetter(ctx, dead.Letter{At: ctx.Now, Kind: dead.Call, Seq: rec.Seq})
 	}
 	ctx.Settle(k)
@@ -85,7 +88,11 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 		ctx.Effects = append(ctx.Effects, &messages.Ended{Call: gate.JoinedCall(id, rec.Call)})
 	}
 	for _, m := range plugs.Outgoing(k.Config.Plugs, rec, e) {
-		post(ctx, m)
+		if rec.Kind.Durable() && rec.Appended {
+			ctx.Later(func() { post(ctx, m) }) // after the items of the last turn
+		} else {
+			post(ctx, m)
+		}
 	}
 	if rec.Aborting && reportsWhenStopped(rec) {
 		return // a durable ancestor must not compensate while it still runs; see abortEnded

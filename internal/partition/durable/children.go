@@ -26,6 +26,11 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 		}
 		return stored
 	}
+	if r.Kind.Answers() {
+		sendAnswer(ctx, rec, h, r, stored)
+		return stored
+	}
+	r, closure := asCall(ctx, k, rec, h, r)
 	if f := rejection(r); f != nil {
 		h.AddInput(ctx.Tx, &messages.TurnInput{Time: ctx.Now, Request: r.Number, State: messages.CallState_FAILED, Error: f})
 		if !r.Awaited { // there is no call that could become a dead letter
@@ -35,7 +40,7 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 	}
 	id := messages.ChildID(rec.ID(), h.Seed[:], r.Digest, r.Ordinal, requests.Partition(ctx, r))
 	step := &messages.Step{Request: r.Number, Round: h.Number, Hops: rec.Hops, Commit: childCommit(ctx, k, h, r),
-		Supervised: ctx.Partition.Level >= messages.LevelChildren}
+		Supervised: ctx.Partition.Level >= messages.LevelChildren, Closure: closure}
 	if r.Kind == messages.RequestKind_REQUEST_WORKFLOW && h.Pin != "" && ctx.Partition.Level >= messages.LevelChildren {
 		step.Inherited = &messages.InheritedCode{Processor: k.Config.Processor, Commit: h.Pin}
 	}
@@ -158,12 +163,13 @@ func orphan(ctx *apply.Context, id messages.CallID) {
 	}
 }
 
-// Orphan creates a dead letter for a failed child. It does nothing if retention has dropped the child.
+// Orphan creates a dead letter for a failed child. It does nothing if retention has dropped the child,
+// for a draft, or for a step, which cannot run without its parent.
 func Orphan(ctx *apply.Context, m *messages.Orphan) *messages.Reply {
 	if place, ok := call.Find(ctx.Tx, messages.CallIDFrom(m.Call)); ok {
 		rec := call.At(ctx.Tx, place)
 		letter := dead.Letter{At: rec.Finished, Kind: dead.Call, Seq: rec.Seq}
-		if failed(rec.State) && rec.Step.GetRequest() != 0 && !dead.Has(ctx.Tx, letter) {
+		if failed(rec.State) && rec.Step.GetRequest() != 0 && !rec.Kind.IsStep() && len(rec.Asked) == 0 && !ctx.IsDraft(rec.Call) && !dead.Has(ctx.Tx, letter) {
 			retention.PutLetter(ctx, letter)
 		}
 	}

@@ -19,6 +19,9 @@ const maxDeletes = 4096
 func (Journals) Ended(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	if rec.Kind.Durable() {
 		defer noteUnread(ctx, rec) // after abort, which can return answers to the inbox
+		if box := inbox.Of(rec.Call); ctx.Partition.Level >= messages.LevelAsks && box.Used(ctx.Tx) {
+			ctx.Later(func() { failAsks(ctx, box, asksInline) })
+		}
 		if h, ok := journal.Load(ctx.Tx, rec.Seq); ok {
 			if !h.Over {
 				abort(ctx, k, rec, h)
@@ -44,7 +47,7 @@ func closeJournal(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *jou
 		keepUnread(ctx, rec, h, unread)
 	}
 	setDeadline(ctx, h, 0)
-	h.SetWaits(ctx.Tx, nil)
+	setWaits(ctx, h, nil)
 	setStalled(ctx, k, rec, "")
 	unpin(ctx, k, h.Pin)
 	unpin(ctx, k, h.Trial)

@@ -34,7 +34,9 @@ func (Journals) Completed(ctx *apply.Context, k *socket.Socket, rec *call.Record
 	commit(ctx, k, rec, h, changes)
 	switch {
 	case c.Outcome != messages.Outcome_SUSPENDED:
-		finish(ctx, k, rec, h, c, changes)
+		if finish(ctx, k, rec, h, c, changes); rec.State != messages.CallState_CANCELLED {
+			countForCanary(ctx, k, rec, rec.State == messages.CallState_FAILED)
+		}
 		return
 	case changes.ContinueAsNew != nil:
 		continueAsNew(ctx, k, rec, h, changes)
@@ -66,7 +68,9 @@ func stallReason(h *journal.Head, c *messages.Complete) string {
 	case continues && h.Size >= messages.MaxJournalBytes:
 		problem = fmt.Sprintf("the journal is full (limit %d MiB); use continue_as_new", messages.MaxJournalBytes>>20)
 	case changes != nil:
-		problem = malformed(h, changes)
+		if problem = malformed(h, changes); problem == "" && h.Version >= 2 {
+			problem = calls.CheckEmitted(changes.Items)
+		}
 	}
 	if problem == "" {
 		return ""
@@ -94,6 +98,8 @@ func malformed(h *journal.Head, c *messages.Changes) string {
 			return fmt.Sprintf("request %d has no valid digest", number)
 		case r.Kind == messages.RequestKind_REQUEST_CANCEL && (r.Of == 0 || r.Of >= number):
 			return fmt.Sprintf("request %d cancels the unknown request %d", number, r.Of)
+		case r.Kind.Answers() && (r.Of >= number || h.Version < 2):
+			return fmt.Sprintf("request %d is an answer that this round cannot send", number)
 		}
 	}
 	for _, w := range c.Awaits {
@@ -125,9 +131,17 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 	}
 	t := plannedTurn(ctx.Tx, h)
 	t.Deadline, t.More, t.Line = max(c.Deadline, 0), c.More, call.Cut(c.Line, maxText)
+	if ctx.Partition.Level >= messages.LevelSteps {
+		t.Attempt = rec.Attempt
+	}
+	if h.Version >= 2 {
+		calls.Emit(ctx, k, rec, c.Items)
+	}
+	retrySteps(ctx, h)
 	for _, r := range c.Requests {
 		t.Requests = append(t.Requests, send(ctx, k, rec, h, r))
 	}
+	sendReplies(ctx, rec, c.Replies)
 	h.AddTurn(ctx.Tx, t, h.Next.Through)
 	h.Tag, h.Next = rec.Attempt, journal.Plan{}
 }
@@ -163,7 +177,7 @@ func continueAsNew(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *jo
 	orphanUnseen(ctx, h, c.Orphans)
 	cancel := keepUnread(ctx, rec, h, c.Unread)
 	setDeadline(ctx, h, 0)
-	h.SetWaits(ctx.Tx, nil)
+	setWaits(ctx, h, nil)
 	if k.Config.Kind == rec.Kind { // otherwise only the pinned code can run the call
 		unpin(ctx, k, h.Pin)
 		h.Pin = ""

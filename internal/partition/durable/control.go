@@ -2,6 +2,7 @@ package durable
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -34,7 +35,7 @@ func Steer(ctx *apply.Context, rec *call.Record, m *messages.Steer) (*messages.R
 	k, h := ctx.MustSocket(rec.Socket), journal.MustLoad(ctx.Tx, rec.Seq)
 	switch {
 	case m.Upgrade:
-		current := ctx.Processor(k.Config.Processor).Config.GetCommit()
+		current := currentCode(ctx, ctx.Processor(k.Config.Processor), rec).Commit
 		h.UpgradeError = ""
 		if !h.Upgrading && h.Pin != "" && (h.Pin != current || rec.Stalled != "") {
 			h.Upgrading = true
@@ -91,12 +92,20 @@ func stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.He
 		rec.Commit = h.Pin
 		rec.Note(ctx.Now, call.Upgraded, "failed: "+reason)
 	} else {
+		countForCanary(ctx, k, rec, true)
 		setStalled(ctx, k, rec, reason)
 		rec.Note(ctx.Now, call.Stalled, reason)
 	}
 	rec.Crashes, rec.Lost = 0, 0
 	calls.Suspend(ctx, k, rec)
 	settle(ctx, k, rec, h)
+}
+
+// countForCanary counts a call that ends or stalls, unless it has stalled before.
+func countForCanary(ctx *apply.Context, k *socket.Socket, rec *call.Record, failed bool) {
+	if !slices.ContainsFunc(rec.Events, func(e *messages.Event) bool { return e.Name == call.Stalled }) {
+		calls.CountForCanary(ctx, k, rec, failed)
+	}
 }
 
 // setStalled sets or clears the reason of a stall, and updates the index.

@@ -8,13 +8,14 @@ import (
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/calls"
 	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/inbox"
 	"github.com/elasticcode/flow/internal/partition/state/journal"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/state/timer"
 )
 
-// Commands lists the commands that only concern durable calls.
-var Commands = []apply.Command{apply.Always(Orphan), apply.On(Rerun)}
+// Commands lists the commands for durable calls, and the answers that workflows also accept.
+var Commands = []apply.Command{apply.Always(Orphan), apply.On(Rerun), apply.On(Answer), apply.On(Ask), apply.On(AnswerSocket), apply.Always(Undelivered)}
 
 // Journals implements apply.Journals.
 type Journals struct{}
@@ -22,6 +23,9 @@ type Journals struct{}
 // settle writes a call's head and record, and wakes the call if it is suspended and has a turn to
 // run.
 func settle(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head) {
+	if rec.Stalled == "" {
+		retrySteps(ctx, h)
+	}
 	h.Save(ctx.Tx)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 	if h.Upgrading || !rec.Paused && rec.Stalled == "" && hasTurn(h, ctx.Now) {
@@ -65,6 +69,10 @@ func Fire(ctx *apply.Context, t timer.Timer) int {
 	switch t.Kind {
 	case timer.StopChildren:
 		return max(1, stopChildren(ctx, t.Number(), uint32(t.From())))
+	case timer.FailAsks:
+		return max(1, failAsks(ctx, inbox.Inbox(t.Number()), apply.MaxWork))
+	case timer.Broadcast:
+		continueBroadcast(ctx, uint32(t.Number()))
 	case timer.SweepJournal:
 		if h, ok := journal.Load(ctx.Tx, t.Number()); ok {
 			sweep(ctx, h)

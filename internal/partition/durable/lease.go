@@ -20,6 +20,9 @@ const (
 	maxHistoryBytes = 64 << 10
 )
 
+// LatestVersion is the version of the replay rules that new rounds use.
+const LatestVersion = 2
+
 // maxInputBytes limits the inputs of a turn. A turn always receives at least one pending input.
 const maxInputBytes = messages.MaxInline
 
@@ -37,6 +40,8 @@ func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Rec
 		h.Save(ctx.Tx)
 		addTurn(ctx.Tx, h, start, inputs, warm)
 		commit = h.Commit()
+	} else if rec.Kind.IsStep() {
+		commit = addStep(ctx.Tx, rec, start, warm)
 	}
 	useCode(ctx.Tx, start, commit, p.Config.Commit)
 	rec.Commit = start.Commit
@@ -49,6 +54,8 @@ func LeasedAgain(view kv.View, rec *call.Record, start *messages.Start, slotComm
 		h := journal.MustLoad(view, rec.Seq)
 		addTurn(view, h, start, h.InputsAfter(view, h.Delivered, h.Next.Through), false)
 		useCode(view, start, h.Commit(), slotCommit)
+	} else if rec.Kind.IsStep() {
+		useCode(view, start, addStep(view, rec, start, false), slotCommit)
 	} else if commit := rec.Step.GetCommit(); commit != "" {
 		useCode(view, start, commit, slotCommit)
 	}
@@ -70,10 +77,10 @@ func prepare(ctx *apply.Context, p *processor.Processor, rec *call.Record, ofWor
 		h.Pin = ""
 	}
 	if h.Pin == "" {
-		h.Pin = pinCurrent(ctx, p)
+		h.Pin = pinCurrent(ctx, p, rec)
 	}
 	if h.Upgrading && h.Trial == "" {
-		h.Trial = pinCurrent(ctx, p)
+		h.Trial = pinCurrent(ctx, p, rec)
 	}
 	return h
 }
@@ -81,7 +88,7 @@ func prepare(ctx *apply.Context, p *processor.Processor, rec *call.Record, ofWor
 // plan fixes the time and the inputs of the next turn, and returns the inputs.
 func plan(ctx *apply.Context, rec *call.Record, h *journal.Head) (inputs []*messages.TurnInput) {
 	if h.Turns == 0 && ctx.Partition.Level >= messages.LevelReplay2 {
-		h.Version = 2
+		h.Version = LatestVersion
 	}
 	h.Next = journal.Plan{Time: ctx.Now, Through: h.Delivered, ShouldContinue: h.NearlyFull(),
 		UnreadAnswers: h.Version >= 2 && inbox.Of(rec.Call).Unread(ctx.Tx) > 0}
@@ -119,6 +126,16 @@ func plannedTurn(view kv.View, h *journal.Head) *messages.Turn {
 	return t
 }
 
+// OpenTurn returns the turn that has been leased but not committed, or nil.
+func OpenTurn(view kv.View, h *journal.Head) *messages.Turn {
+	if h.Next.Time == 0 {
+		return nil
+	}
+	t := plannedTurn(view, h)
+	t.Number, t.Inputs = h.Turns+1, h.InputsAfter(view, h.Delivered, h.Next.Through)
+	return t
+}
+
 // addTurn adds the planned turn to a start.
 func addTurn(view kv.View, h *journal.Head, start *messages.Start, inputs []*messages.TurnInput, warm bool) {
 	t := &messages.TurnStart{
@@ -132,14 +149,23 @@ func addTurn(view kv.View, h *journal.Head, start *messages.Start, inputs []*mes
 	if t.Upgrade {
 		t.Tag = 0
 	}
-	if (!warm || t.Tag == 0) && h.Turns <= maxHistoryTurns && h.Size <= maxHistoryBytes {
-		for n := uint32(1); n <= h.Turns; n++ {
-			earlier, _ := h.Turn(view, n)
-			t.History = append(t.History, earlier)
-		}
+	if !warm || t.Tag == 0 {
+		t.History = shortHistory(view, h, h.Turns)
 	}
 	start.Turn = t
 	if args := h.Arguments(view); args != nil {
 		start.Arguments = args
 	}
+}
+
+// shortHistory returns the first turns of a journal, or nil if they may be too large to travel with a start.
+func shortHistory(view kv.View, h *journal.Head, turns uint32) (history []*messages.Turn) {
+	if turns > maxHistoryTurns || h.Size > maxHistoryBytes {
+		return nil
+	}
+	for n := uint32(1); n <= turns; n++ {
+		earlier, _ := h.Turn(view, n)
+		history = append(history, earlier)
+	}
+	return history
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/calls"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/journal"
 	"github.com/elasticcode/flow/internal/partition/state/processor"
@@ -24,12 +25,20 @@ func (Journals) Accepted(ctx *apply.Context, k *socket.Socket, rec *call.Record)
 }
 
 // pinCurrent pins a call to its processor's current code, and returns the commit.
-func pinCurrent(ctx *apply.Context, p *processor.Processor) string {
+func pinCurrent(ctx *apply.Context, p *processor.Processor, rec *call.Record) string {
+	return pin(ctx, p, currentCode(ctx, p, rec))
+}
+
+// currentCode returns the code that an unpinned call would run now.
+func currentCode(ctx *apply.Context, p *processor.Processor, rec *call.Record) *messages.Code {
+	if code := calls.CanaryCode(p.Config.GetCanary(), ctx.MustSocket(rec.Socket), rec); code != nil {
+		return code
+	}
 	code := p.Config.GetCode()
 	if code.GetCommit() != p.Config.GetCommit() || code == nil {
 		code = &messages.Code{Commit: p.Config.GetCommit()}
 	}
-	return pin(ctx, p, code)
+	return code
 }
 
 func pin(ctx *apply.Context, p *processor.Processor, code *messages.Code) string {

@@ -17,6 +17,8 @@ type program struct {
 	seed, depth, rounds uint64
 	rng                 *rand.Rand
 	steps               int
+	hasClosures         bool // the round may request steps, and emit items
+	items               [][]byte
 	now                 int64
 
 	requests []*request
@@ -43,8 +45,8 @@ func programArgument(seed, depth, rounds uint64) []byte {
 	return fmt.Appendf(nil, "[%d,%d,%d]", seed, depth, rounds)
 }
 
-func newProgram(args *messages.Arguments) *program {
-	p := &program{}
+func newProgram(s *messages.Start) *program {
+	p, args := &program{hasClosures: s.Turn.Version >= 2}, s.Arguments
 	if _, err := fmt.Sscanf(string(args.Positional[len(args.Positional)-1]), "[%d,%d,%d]", &p.seed, &p.depth, &p.rounds); err != nil {
 		panic(err)
 	}
@@ -67,6 +69,9 @@ func (p *program) submit(awaited bool) {
 	}
 	r := p.add(&messages.Request{Socket: socket, Partition: uint32(partitions[p.rng.IntN(2)]), Awaited: awaited,
 		Arguments: &messages.Arguments{Positional: [][]byte{programArgument(seed, max(p.depth, 1)-1, seed%2)}}}, len(p.requests), seed)
+	if p.hasClosures && awaited && seed%3 == 0 { // its closure returns the argument
+		r.Kind, r.Target, p.items = messages.RequestKind_REQUEST_STEP, "closure", append(p.items, fmt.Append(nil, seed))
+	}
 	if p.rng.IntN(20) == 0 {
 		r.Rejected = &messages.Failure{Type: messages.FailureDenied}
 	}
@@ -147,7 +152,7 @@ func (p *program) run(t *messages.Turn) error {
 			p.interrupt()
 		}
 	}
-	p.now = t.Time
+	p.now, p.items = t.Time, nil
 	p.settle()
 	for _, in := range t.Inputs {
 		fire(in.Time)
@@ -195,7 +200,7 @@ func (p *program) replay(t *messages.Turn) error {
 
 // report returns the outcome and the changes of a new turn, with at most limit requests.
 func (p *program) report(limit int) (messages.Outcome, *messages.Changes) {
-	c := &messages.Changes{Deadline: p.deadline, Version: 1}
+	c := &messages.Changes{Deadline: p.deadline, Version: 1, Items: p.items}
 	for _, r := range p.requests {
 		if r.Number == 0 && len(c.Requests) < limit {
 			p.sent++

@@ -66,6 +66,7 @@ type history struct {
 	answers       [2][]string    // accepted, by event
 	consumed      [2]int         // by the rounds that have ended
 	cancelPending bool
+	items         []string // that its turns and steps have emitted
 	rerun         bool
 	returned      bool // the function ended the call
 }
@@ -284,7 +285,7 @@ func (n *network) work(faults bool) {
 	if commit := n.pinned[id]; commit != "" && s.Turn.GetRound() == 0 && s.Attempt == 1 {
 		want(n.t, "commit of a child", s.Commit, commit)
 	}
-	if s.Turn != nil {
+	if s.Kind.Durable() {
 		n.checkTurn(n.historyOf(id), s)
 	}
 	switch roll := n.rng.IntN(100); {
@@ -292,6 +293,8 @@ func (n *network) work(faults bool) {
 		c.Outcome = []messages.Outcome{messages.Outcome_CRASH, messages.Outcome_RELEASED, messages.Outcome_TIMEOUT}[roll%3]
 		n.do(g, c)
 		n.grant(g)
+	case s.Kind.IsStep():
+		n.runStep(s, c, faults && roll < 25)
 	case s.Turn != nil:
 		n.runTurn(n.historyOf(id), s, c)
 	default:
@@ -300,6 +303,27 @@ func (n *network) work(faults bool) {
 		}
 		n.do(g, c)
 	}
+}
+
+// runStep replays a step's parent, emits an item and returns what the closure has captured.
+func (n *network) runStep(s *messages.Start, c *messages.Complete, stalls bool) {
+	g, h := messages.GroupID(s.Group), n.historyOf(s.JournalCall())
+	if stalls {
+		c.Outcome, c.Failure = messages.Outcome_STALLED, &messages.Failure{Message: "injected"}
+		n.do(g, c)
+		return
+	}
+	p := newProgram(s)
+	for _, t := range n.journal(h.id).Turns[:s.Turn.Turn.Number-1] {
+		if err := p.replay(t); err != nil {
+			n.t.Fatalf("replay for step %d: %v", s.Turn.Step.Request, err)
+		}
+	}
+	i := slices.IndexFunc(p.requests, func(r *request) bool { return r.Number == s.Turn.Step.Request })
+	c.Result = p.requests[i].Arguments.Positional[0]
+	h.items = append(h.items, string(c.Result))
+	n.do(g, &messages.AppendItems{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt, Number: 1, Items: [][]byte{c.Result}})
+	n.do(g, c)
 }
 
 // checkTurn compares a turn with the call's earlier attempts.
@@ -324,7 +348,7 @@ func (n *network) checkTurn(h *history, s *messages.Start) {
 
 // runTurn replays a call, runs its new turn and commits it.
 func (n *network) runTurn(h *history, s *messages.Start, c *messages.Complete) {
-	p, turns := newProgram(s.Arguments), s.Turn.History
+	p, turns := newProgram(s), s.Turn.History
 	if len(turns) == 0 {
 		turns = n.journal(h.id).Turns
 	}
@@ -342,6 +366,9 @@ func (n *network) runTurn(h *history, s *messages.Start, c *messages.Complete) {
 	want(n.t, "stale", n.do(h.id.Partition(), c).GetCompleted().Stale, false)
 	want(n.t, "stall", n.get(h.id).Stalled, "")
 
+	for _, item := range c.Changes.Items {
+		h.items = append(h.items, string(item))
+	}
 	h.planned, h.tag, h.commit, h.cancelPending = nil, s.Attempt, s.Commit, h.cancelPending && !p.cancelled
 	for _, r := range c.Changes.Requests {
 		if r.Kind == messages.RequestKind_REQUEST_CALL && r.Rejected == nil {
@@ -403,6 +430,10 @@ func (n *network) runToEnd() {
 func (n *network) checkOutcomes() {
 	for _, h := range n.calls {
 		want(n.t, "open children", n.journal(h.id).OpenChildren, 0)
+		page, err := partition.Items(n.replicas[h.id.Partition()].state, &messages.ItemsRequest{Id: h.id.String()})
+		if err != nil || !slices.Equal(page.Items, h.items) {
+			n.t.Errorf("call %s has the items %v (%v), want %v", h.id, page.GetItems(), err, h.items)
+		}
 	}
 	for child, parent := range n.parents {
 		state := n.replicas[child.Partition()].state

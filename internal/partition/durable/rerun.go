@@ -137,6 +137,9 @@ func findCode(ctx *apply.Context, p *processor.Processor, commit string) *messag
 	if code := p.Config.GetCode(); code.GetCommit() == commit {
 		return code
 	}
+	if code := p.Config.GetCanary().GetCode(); code.GetCommit() == commit {
+		return code
+	}
 	if code := journal.Code(ctx.Tx, p.ID, commit); code != nil {
 		return code
 	}
@@ -210,7 +213,7 @@ func (s *source) received(match func(*messages.TurnInput) bool) uint32 {
 }
 
 // repeated returns the requests that did not succeed and whose outcome no copied turn received,
-// except those that a copied turn cancelled.
+// except those that a copied turn cancelled. It includes the answers to their children.
 func (s *source) repeated() map[uint32]bool {
 	repeated := map[uint32]bool{}
 	for _, t := range s.turns[s.cut-1:] {
@@ -222,7 +225,16 @@ func (s *source) repeated() map[uint32]bool {
 	}
 	for _, t := range s.turns[:s.cut-1] {
 		for _, r := range t.Requests {
-			delete(repeated, r.Of)
+			if r.Kind == messages.RequestKind_REQUEST_CANCEL {
+				delete(repeated, r.Of)
+			}
+		}
+	}
+	for _, t := range s.turns[:s.cut-1] {
+		for _, r := range t.Requests {
+			if r.Kind == messages.RequestKind_REQUEST_ANSWER && repeated[r.Of] {
+				repeated[r.Number] = true
+			}
 		}
 	}
 	return repeated

@@ -98,6 +98,13 @@ func redriveWorkflow(ctx *apply.Context, l dead.Content, c *messages.Enqueue) (*
 // asked for the retry.
 func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages.Reply, *messages.Error) {
 	a, again := l.Arrival, l.Redriven(ctx.Group)
+	if q, ok := ctx.Socket(a.Socket); ok && q.Stage == socket.Queue { // a source could not publish the message
+		reply, refusal := queues.Publish(ctx, &messages.Publish{Id: again.Bytes(), Queue: q.ID, RoutingKey: a.RoutingKey, Arguments: l.Arguments(ctx.Tx), Owner: owner})
+		if refusal == nil {
+			retention.DropLetter(ctx, l.Letter)
+		}
+		return reply, refusal
+	}
 	k, refusal := target(ctx, messages.CallIDFrom(a.Id), l)
 	if refusal != nil {
 		return nil, refusal

@@ -25,6 +25,15 @@ const opPublish = "publish"
 // or to none. It is a call of the queue that has ended when it is answered; its
 // result names the calls that came of it, of which it is parent and run.
 func Publish(ctx *apply.Context, m *messages.Publish) (*messages.Reply, *messages.Error) {
+	return publish(ctx, m, true)
+}
+
+// PublishPastLimits is like Publish, but also delivers to sockets that are full.
+func PublishPastLimits(ctx *apply.Context, m *messages.Publish) (*messages.Reply, *messages.Error) {
+	return publish(ctx, m, false)
+}
+
+func publish(ctx *apply.Context, m *messages.Publish, limited bool) (*messages.Reply, *messages.Error) {
 	id, refusal := calls.ReadID(ctx, m.Id, 1)
 	if refusal != nil {
 		return nil, refusal
@@ -35,7 +44,7 @@ func Publish(ctx *apply.Context, m *messages.Publish) (*messages.Reply, *message
 		}
 		return reply, refusal
 	}
-	q, takers, refusal := takers(ctx, id, m)
+	q, takers, refusal := takers(ctx, id, m, limited)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -53,7 +62,7 @@ func Publish(ctx *apply.Context, m *messages.Publish) (*messages.Reply, *message
 
 // takers gives a queue, and those of its sockets that get what is published; or
 // says why none does.
-func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish) (*socket.Socket, []*messages.Binding, *messages.Error) {
+func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish, limited bool) (*socket.Socket, []*messages.Binding, *messages.Error) {
 	config := queue.Load(ctx.Tx, m.Queue)
 	if config == nil {
 		return nil, nil, messages.Errorf(messages.NotFound, opPublish, "queue "+m.Queue, "queue not found in partition %d", ctx.Group)
@@ -77,7 +86,7 @@ func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish) (*socke
 	}
 	q, size := ctx.MustSocket(m.Queue), call.Size(m.Arguments)
 	for _, t := range takers {
-		if refusal := checkTaker(ctx, q, t, size); refusal != nil {
+		if refusal := checkTaker(ctx, q, t, size); limited && refusal != nil {
 			return nil, nil, refusal
 		}
 	}

@@ -41,6 +41,9 @@ func Send(ctx *apply.Context, parent *call.Record, r *messages.Request, id messa
 	if step != nil {
 		m.Call.Flowparent = parent.Id
 	}
+	if step != nil && r.Awaited {
+		m.Call.Tags = ctx.ChildTags(parent.Call, m.Call.Tags)
+	}
 	ctx.Later(func() {
 		switch {
 		case r.Kind == messages.RequestKind_REQUEST_WORKFLOW:

@@ -17,7 +17,7 @@ import (
 )
 
 // Commands are those about schedules.
-var Commands = []apply.Command{apply.On(Fire)}
+var Commands = []apply.Command{apply.On(Fire), apply.On(changeNamed), apply.Always(fireNamed), apply.On(backfill)}
 
 const (
 	opTick      = "tick"
@@ -85,7 +85,9 @@ func Fire(ctx *apply.Context, c *messages.FireSchedule) (*messages.Reply, *messa
 		return nil, refusal
 	}
 	reply := &messages.Reply{}
-	if state.Reason = leftOut(ctx, k, state, c, size); state.Reason != "" {
+	if ctx.Partition.Level >= messages.LevelNamedSchedules && calls.Known(ctx, TickID(k.ID, c.Nominal, ctx.Group)) && !plant.On(plant.TickTwice) {
+		state.Reason, state.Fired = "", c.Nominal // a backfill has created its call
+	} else if state.Reason = leftOut(ctx, k, state, c, size); state.Reason != "" {
 		state.Skipped++
 	} else {
 		reply = callOfTick(ctx, k, c, size)
@@ -135,7 +137,11 @@ func tickHeldUp(ctx *apply.Context, k *socket.Socket, state *messages.ScheduleSt
 	if k.Config.Schedule.Overlap != overlapSkip || state.Fired == 0 {
 		return ""
 	}
-	before := TickID(k.ID, state.Fired, ctx.Group)
+	return overlap(ctx, TickID(k.ID, state.Fired, ctx.Group))
+}
+
+// overlap returns the reason to skip a tick if the previous call has not completed, and "" otherwise.
+func overlap(ctx *apply.Context, before messages.CallID) string {
 	if place, ok := call.Find(ctx.Tx, before); ok && stateindex.Of(call.At(ctx.Tx, place).State) == stateindex.Open {
 		return storedtext.TickOverlap.At(ctx.Partition.Level, before.String())
 	}

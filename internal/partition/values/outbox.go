@@ -33,8 +33,21 @@ func ReferencesIn(m proto.Message) (refs []messages.Reference) {
 		refs = m.GetCall().GetArguments().References()
 	case *messages.SendCall:
 		refs = m.GetCall().GetArguments().References()
+	case *messages.Answer:
+		refs = messages.References(m.Value)
+	case *messages.Ask:
+		refs = messages.References(m.Answer.GetValue())
+	case *messages.AnswerSocket:
+		refs = messages.References(m.Answer.GetValue())
 	case *messages.EndedStep:
 		refs = append(messages.References(m.Result), messages.References(m.Brings...)...)
+	case *messages.ForwardIngested:
+		for _, item := range m.Items {
+			refs = append(append(refs, item.Call.GetArguments().References()...), item.Publish.GetArguments().References()...)
+			for _, args := range item.Batch.GetArguments() {
+				refs = append(refs, args.References()...)
+			}
+		}
 	case *messages.FanOut:
 		refs = m.GetPublish().GetArguments().References()
 	}

@@ -57,6 +57,9 @@ func PutChunk(ctx *apply.Context, c *messages.PutChunk) (*messages.Reply, *messa
 		return nil, refusal.WithHint("retry later")
 	case !known:
 		v = fresh(ctx, r)
+		if refusal := chargeUploader(ctx, op, subject, v, c.JoinToken); refusal != nil {
+			return nil, refusal
+		}
 	default:
 		timer.Drop(ctx.Tx, DropTimer(v))
 	}
@@ -68,6 +71,20 @@ func PutChunk(ctx *apply.Context, c *messages.PutChunk) (*messages.Reply, *messa
 	}
 	lapse(ctx, v)
 	return chunkPut(v), nil
+}
+
+// chargeUploader counts a new value toward the limit of a join token, which may be empty.
+func chargeUploader(ctx *apply.Context, op, subject string, v *value.Value, token string) *messages.Error {
+	if token == "" || ctx.Partition.Level < messages.LevelRestrictedPools {
+		return nil
+	}
+	if used := value.UploadedBy(ctx.Tx, token); used+v.Size > apply.MaxUnnamedPerToken {
+		refusal := messages.Errorf(messages.Exhausted, op, subject, "the nodes of this join token have too many unfinished uploads: they already use %d bytes (limit %d)", used, uint64(apply.MaxUnnamedPerToken))
+		refusal.RetryAfter = apply.ValueRetry
+		return refusal.WithHint("retry later")
+	}
+	v.Charge(ctx.Tx, token)
+	return nil
 }
 
 // releases reports whether values are deleted soon after they lose their last name.
@@ -144,6 +161,7 @@ func AddNames(ctx *apply.Context, refs []messages.Reference) {
 			timer.Drop(ctx.Tx, DropTimer(v))
 			ctx.Partition.Unnamed -= UploadedBytes(ctx.Tx, v)
 			v.Expires, v.Released = 0, false
+			v.Discharge(ctx.Tx)
 		}
 		if releases(ctx) {
 			v.KeepUntil = max(v.KeepUntil, ctx.Now+apply.ReadableFor.Microseconds())
@@ -185,6 +203,14 @@ func MoveLarge(ctx *apply.Context, args *messages.Arguments) {
 	}
 }
 
+// ByReference stores a text, and returns the reference that replaces it. Nothing names it yet.
+func ByReference(ctx *apply.Context, text []byte) []byte {
+	if r := messages.ReferenceAt(ctx.Partition.Level, text); keep(ctx, r, text) {
+		return r.Value()
+	}
+	return text
+}
+
 // keep keeps a large value whose text is at hand; nothing names it yet. It says
 // whether the value is here: not if what came of it before has another size.
 func keep(ctx *apply.Context, r messages.Reference, text []byte) bool {
@@ -210,11 +236,11 @@ func keep(ctx *apply.Context, r messages.Reference, text []byte) bool {
 
 // ReferencesOf gives the references that a call holds.
 func ReferencesOf(ctx *apply.Context, rec *call.Record) []messages.Reference {
-	if !rec.Large && !rec.HasArtifacts {
+	if !rec.Large && !rec.HasArtifacts && len(rec.SeenState) == 0 {
 		return nil // nearly always, and what is not read costs nothing
 	}
 	refs := call.Arguments(ctx.Tx, rec).References()
-	return append(refs, messages.References(call.Result(ctx.Tx, rec), call.Output(ctx.Tx, rec), call.Artifacts(ctx.Tx, rec))...)
+	return append(refs, messages.References(call.Result(ctx.Tx, rec), call.Output(ctx.Tx, rec), call.Artifacts(ctx.Tx, rec), rec.SeenState)...)
 }
 
 func mustValue(ctx *apply.Context, r messages.Reference) *value.Value {
@@ -241,6 +267,7 @@ func Drop(ctx *apply.Context, t timer.Timer) int {
 		return 1
 	}
 	ctx.Partition.Unnamed -= UploadedBytes(ctx.Tx, v)
+	v.Discharge(ctx.Tx)
 	v.Delete(ctx.Tx)
 	releaseChunkBlobs(ctx, v.Hash)
 	return int(v.Have)

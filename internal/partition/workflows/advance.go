@@ -138,7 +138,7 @@ func end(ctx *apply.Context, rec *call.Record, e *workflow.End) {
 	}
 	why := workflow.Told(e.Failure)
 	other := accept(ctx, messages.StepID(rec.ID(), 0, 0, ctx.Group), &messages.Enqueue{Arguments: &messages.Arguments{Positional: [][]byte{[]byte("null"), why}},
-		Owner: rec.Owner, Priority: rec.Priority, Tracking: rec.Tracking, Parent: rec.Id, Trace: messages.Follows(rec.Trace)}, rec.Name+" on_error")
+		Owner: rec.Owner, Priority: rec.Priority, Tracking: rec.Tracking, Parent: rec.Id, Trace: messages.Follows(rec.Trace), Tags: ctx.ChildTags(rec.Call, nil)}, rec.Name+" on_error")
 	other.Hops = rec.Hops + 1
 	ctx.Recent.Calls.Put(ctx.Tx, other)
 	workflow.StoreTree(ctx.Tx, values.OfWorkflows{Ctx: ctx}, other.Seq, parts, 0, workflow.Load(ctx.Tx, rec.Seq).Pinned)

@@ -47,7 +47,7 @@ func answer(ctx *apply.Context, place uint64, given *messages.StartWorkflow) {
 // that returned it, or nil if the call itself did.
 func acceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.StartWorkflow, source []byte, step *messages.Step) *call.Record {
 	child := accept(ctx, messages.CallIDFrom(rec.Workflow), &messages.Enqueue{Arguments: m.GetCall().GetArguments(), Owner: rec.Owner, Priority: rec.Priority,
-		Tracking: rec.Tracking, Parent: rec.Id, Taskparent: source, Flowparent: rec.Id, Trace: messages.Follows(rec.Trace)}, m.Name)
+		Tracking: rec.Tracking, Parent: rec.Id, Taskparent: source, Flowparent: rec.Id, Trace: messages.Follows(rec.Trace), Tags: ctx.ChildTags(rec.Call, nil)}, m.Name)
 	step.Workflow, step.Answers, step.Path = rec.Seq, true, rec.GetStep().GetPath()
 	step.Holds = calls.HeldKeys(ctx, rec)
 	calls.Supervise(ctx, rec, step, child.ID())

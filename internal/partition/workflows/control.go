@@ -54,7 +54,7 @@ func Answer(ctx *apply.Context, place call.Place, m *messages.Answer) (*messages
 	if refusal != nil && !early {
 		return nil, refusal
 	}
-	in, refusal := AcceptAnswer(ctx, rec, m, early, subject)
+	in, refusal := AcceptAnswer(ctx, rec, m, nil, early, subject)
 	if refusal != nil {
 		return nil, refusal
 	}

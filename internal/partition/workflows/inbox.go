@@ -29,8 +29,8 @@ func hasID(ctx *apply.Context, m *messages.Answer) bool {
 }
 
 // AcceptAnswer validates an answer, records it in the call's history, and returns it as an input. An
-// early answer is stored in the call's inbox.
-func AcceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.Answer, early bool, subject string) (*messages.TurnInput, *messages.Error) {
+// early answer is stored in the call's inbox. ask is the ID of the ask that it belongs to, or nil.
+func AcceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.Answer, ask []byte, early bool, subject string) (*messages.TurnInput, *messages.Error) {
 	box := inbox.Of(rec.Call)
 	refusal := calls.CheckSize(ctx, opAnswer, func() string { return subject }, messages.Only(m.Value))
 	if refusal == nil {
@@ -46,7 +46,7 @@ func AcceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.Answer, earl
 		refusal.RetryAfter = apply.FullRetry
 		return nil, refusal.WithHint("check the event's name, or retry later")
 	}
-	in, how := &messages.TurnInput{Kind: messages.InputKind_INPUT_EVENT, Time: ctx.Now, Event: m.Event, By: call.Cut(m.By, messages.MaxName)}, m.Event
+	in, how := &messages.TurnInput{Kind: messages.InputKind_INPUT_EVENT, Time: ctx.Now, Event: m.Event, By: call.Cut(m.By, messages.MaxName), Ask: ask}, m.Event
 	switch {
 	case m.Refuse:
 		in.Error, how = &messages.Failure{Type: "refused", Message: m.Reason}, m.Event+" was refused: "+m.Reason

@@ -24,7 +24,8 @@ import (
 func begin(ctx *apply.Context, home *call.Record, b workflow.Begin) {
 	to := partitionOf(ctx, b.Part)
 	c := &messages.Enqueue{Id: messages.StepID(home.ID(), b.Step.Part, b.Step.Member, to).Bytes(), Socket: b.Part.Socket, Owner: home.Owner,
-		Priority: home.Priority, Tracking: home.Tracking, Parent: home.Id, Taskparent: b.Source, Flowparent: home.Id, Trace: messages.Follows(home.Trace)}
+		Priority: home.Priority, Tracking: home.Tracking, Parent: home.Id, Taskparent: b.Source, Flowparent: home.Id, Trace: messages.Follows(home.Trace),
+		Tags: ctx.ChildTags(home.Call, nil)}
 	if b.Part.Priority != 0 {
 		c.Priority = b.Part.Priority
 	}

@@ -1,10 +1,8 @@
 package sinktest
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"os/user"
@@ -13,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/elasticcode/flow/internal/testports"
 )
 
 // Password is the password of every test server.
@@ -28,37 +28,54 @@ type Server struct {
 	command func() *exec.Cmd
 	ready   func() bool
 	running *exec.Cmd
+	exited  chan struct{} // closed when running has exited
 }
 
 // startLimit is how long a server may take to become ready.
-const startLimit = 2 * time.Minute
+const startLimit = 5 * time.Minute
 
-// Start starts the server and waits until it is ready.
+// Start starts the server and waits until it is ready. If the server exits instead, it is started again:
+// after a kill, PostgreSQL refuses to start until all its old processes have exited.
 func (s *Server) Start() {
 	s.t.Helper()
-	s.running = s.command()
-	if err := s.running.Start(); err != nil {
+	log, err := os.Create(filepath.Join(s.t.TempDir(), "server.log"))
+	if err != nil {
 		s.t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(s.t.Context(), startLimit)
-	defer cancel()
-	for again := time.NewTicker(20 * time.Millisecond); ; {
-		if s.ready() {
-			return
+	defer log.Close()
+	s.launch(log)
+	for began := time.Now(); !s.ready(); time.Sleep(20 * time.Millisecond) {
+		if time.Since(began) > startLimit {
+			output, _ := os.ReadFile(log.Name()) // it only explains the failure
+			s.t.Fatalf("%s is not ready after %s; its output ends with:\n%s", s.running.Path, startLimit, output[max(0, len(output)-2000):])
 		}
 		select {
-		case <-again.C:
-		case <-ctx.Done():
-			s.t.Fatalf("%s is not ready after %s", s.running.Path, startLimit)
+		case <-s.exited:
+			s.launch(log)
+		default:
 		}
 	}
+}
+
+func (s *Server) launch(log *os.File) {
+	s.t.Helper()
+	c, exited := s.command(), make(chan struct{})
+	c.Stdout, c.Stderr = log, log
+	if err := c.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	go func() {
+		defer close(exited)
+		_ = c.Wait() // the output has the reason
+	}()
+	s.running, s.exited = c, exited
 }
 
 // Kill kills the server, as in a crash.
 func (s *Server) Kill() {
 	if s.running != nil {
 		_ = syscall.Kill(-s.running.Process.Pid, syscall.SIGKILL) // it may have exited already
-		_ = s.running.Wait()
+		<-s.exited
 		s.running = nil
 	}
 }
@@ -66,14 +83,14 @@ func (s *Server) Kill() {
 // Address returns the server's host:port.
 func (s *Server) Address() string { return "127.0.0.1:" + strconv.Itoa(s.Port) }
 
+// freePort returns a port that neither another test nor an outgoing connection can take.
 func freePort(t testing.TB) int {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	port, err := testports.Reserve("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
+	return port
 }
 
 // newServer starts a server. The ready command succeeds once the server accepts requests.

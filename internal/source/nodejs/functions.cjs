@@ -276,7 +276,10 @@ function checkDurable(name, f, tasks) {
   const nodes = [...walk(f)];
   const patterns = nodes.flatMap((node) => [node === f ? null : node.id, node.param, ...(isFunction(node) ? node.params : [])]).filter(Boolean);
   const local = new Set(patterns.flatMap((pattern) => [...walk(pattern)].map((node) => node.name)));
-  for (const { type, callee } of nodes) {
+  // The nested functions may be steps, which a replay skips.
+  const hasSteps = nodes.some(({ type, callee }) => type === 'CallExpression' && (callee.name ?? callee.property?.name) === 'step');
+  const closures = new Set(hasSteps ? nodes.filter((node) => node !== f && isFunction(node)).flatMap((node) => [...walk(node)]) : []);
+  for (const { type, callee } of nodes.filter((node) => !closures.has(node))) {
     const called = type === 'CallExpression' && (callee.name ?? (callee.object?.name === 'exports' && nameOf(callee.property)));
     if (tasks.has(called) && !local.has(called))
       throw mistake(callee, `${name} is durable, and calls ${called} directly, so every replay would run it again; write await call("PROCESSOR.${called}", …), or stop exporting it if it has no side effects`);
@@ -344,6 +347,13 @@ function webhookOf(name, at, all) {
   };
 }
 
+/** Moves the setting pure, which only flowcli uses, out of a function's settings. @param {{name: string, settings: {name: string, value: string}[]}} f */
+function withPurity(f) {
+  const { value = 'false' } = f.settings.findLast(({ name }) => name === 'pure') ?? {};
+  if (value !== 'true' && value !== 'false') throw new Error(`the setting "pure" of ${f.name} must be true or false`);
+  return { ...f, settings: f.settings.filter(({ name }) => name !== 'pure'), ...(value === 'true' && { pure: true }) };
+}
+
 function functions() {
   const { program, comments } = parse();
   const defined = definitions(program.body);
@@ -366,7 +376,7 @@ function functions() {
     const kind = has('durable') ? 'durable' : f.generator ? 'generator' : 'plain';
     found.set(name, { name, kind, doc, source: text.slice(at.start, at.end), settings, parameters: parameters(f, doc), mistyped: mistypedParameter(name, f, doc), ...(has('webhook') && webhookOf(name, at, settings)) });
   }
-  return [...found.values()];
+  return [...found.values()].map(withPurity);
 }
 
 let answer;

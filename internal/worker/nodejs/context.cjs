@@ -18,7 +18,7 @@ function thisCall(runner) {
     return scope;
   };
   return {
-    id: call, key: execution?.seed ?? call, attempt: Number(target.attempt), tracking, socket: target.socket, traceparent: target.trace, tracestate: target.traceState, signal: aborts.signal,
+    id: execution?.id ?? call, step: origin.step, key: execution?.seed ?? call, attempt: Number(target.attempt), tracking, socket: target.socket, traceparent: target.trace, tracestate: target.traceState, signal: aborts.signal,
     retries: target.tries, crashes: target.crashes, lost: target.lost, maxRetries: target.maxRetries,
     actorId: scope?.actorId,
     lastCheckpoint: origin.checkpoint,
@@ -32,6 +32,7 @@ function thisCall(runner) {
       const report = encodeReport(done, total, message, data);
       const running = runner.log.seq;
       if (running === null || (running !== seq && !execution)) return; // the call has ended
+      if (execution?.replaying && !runner.current.step) return;
       live.progress(running, report);
       runner.report = hasDetails(report) ? report : null;
     },
@@ -41,6 +42,8 @@ function thisCall(runner) {
       runner.blobs.artifact(seq, name, content);
     },
     checkpoint: (value) => require('./items.cjs').checkpoint(runner, origin, value),
+    // A step's closure may use the value that its durable function got.
+    emit: (value) => require('./items.cjs').emit(runner, execution && runner.current.step ? runner.current : origin, value),
     remind: (method, when) => ofActor('remind').remind(method, when),
     deleteState: () => ofActor('deleteState').deleteState(),
   };

@@ -2,20 +2,27 @@
 // The state of one round of a durable call: its requests, timers and waits for events.
 // Stored journals depend on these rules, which docs/internals/worker-protocol.md specifies.
 
+const { AsyncResource } = require('node:async_hooks');
 const { createHash } = require('node:crypto');
-const { Refused, remoteError } = require('elasticcode/lib/errors.cjs');
+const { Cancelled, Refused, remoteError } = require('elasticcode/lib/errors.cjs');
 const { BLOB_PATH, STORED_URL } = require('elasticcode/lib/tags.cjs');
-const { decode } = require('elasticcode/lib/values.cjs');
+const { BadResult, decode } = require('elasticcode/lib/values.cjs');
 const { Site, Wait } = require('./pending.cjs');
+const { Replies } = require('./replies.cjs');
 const { Shields } = require('./shields.cjs');
 const { Timers } = require('./timers.cjs');
 const { Transaction } = require('./transaction.cjs');
 
 /**
  * @typedef {import('./transaction.cjs').Request} Request
- * @typedef {{kind: string, number: number, time?: number, request?: number, state?: string, value?: unknown, error?: import('elasticcode/lib/errors.cjs').Failure, event?: string, reason?: string}} Input
+ * @typedef {{kind: string, number: number, time?: number, request?: number, state?: string, value?: unknown, error?: import('elasticcode/lib/errors.cjs').Failure, event?: string, reason?: string, ask?: string}} Input
  * @typedef {InstanceType<typeof Wait>} AnyWait
+ * @typedef {(enter: (code: () => unknown) => unknown) => unknown} Closure passes a step's code to enter, in the asynchronous context of its step()
  */
+
+// The limits on the items of one turn.
+const MAX_ITEMS = 4096;
+const MAX_ITEM_BYTES = 256 << 10;
 
 /** Orders strings by code point. JavaScript compares UTF-16 units, which differs above U+D7FF. @param {string} a @param {string} b */
 const byCodePoint = (a, b) => (/[\uD800-\uFFFF]/.test(a + b) ? Buffer.compare(Buffer.from(a), Buffer.from(b)) : a < b ? -1 : 1);
@@ -34,7 +41,7 @@ const canonical = (/** @type {string} */ json) => (json.includes('":') ? sorted(
 
 const cancellation = (/** @type {string | undefined} */ reason) => remoteError({ type: 'cancelled', message: reason || 'cancelled' });
 
-/** A request of a durable call: a call, a workflow, or the cancellation of one. */
+/** A request of a durable call: a call, a workflow, a step, an answer or a cancellation. */
 class Child extends Wait {
   number = 0; // assigned when the request is sent
   digest = '';
@@ -42,6 +49,8 @@ class Child extends Wait {
   cancelled = false; // a cancellation of this request exists
   /** Replaces the outcome for the current waiters, because the call was cancelled while they waited. @type {Error | null} */
   interruption = null;
+  /** The child that this request answers. @type {Child | undefined} */
+  receiver;
 
   /** @param {Request} request @param {Child | null} cancels */
   constructor(request, cancels) {
@@ -55,20 +64,28 @@ class Execution extends Transaction {
   durable = this;
   time = 0; // of the running turn, in Unix microseconds
   shouldContinue = false;
+  replaying = false; // the running turn is a recorded one
+  id = ''; // of the call
   running = false; // a turn is running, and the function has not ended
   cancelled = false;
   ticked = false; // the function has called process.nextTick
   timers = new Timers();
   shields = new Shields();
+  replies = new Replies();
   /** What the callers of shield() await, until its code has ended. @type {Set<AnyWait>} */
   shielded = new Set();
   /** By digest and ordinal, oldest first. @type {Map<string, Child>} */
   unsent = new Map();
   /** The requests that have no outcome yet, by number. @type {Map<number, Child>} */
   open = new Map();
+  /** The steps that have no outcome yet. @type {Map<Child, Closure>} */
+  steps = new Map();
+  /** Those of this turn, as JSON. @type {string[]} */
+  items = [];
+  itemBytes = 0;
   /** @type {Child[]} */
   failed = [];
-  /** The open sleeps and waits for events, oldest first. @type {Map<AnyWait, {timer?: import('./timers.cjs').Timer, event?: string, since: number}>} */
+  /** The open sleeps and waits for events, oldest first. @type {Map<AnyWait, {timer?: import('./timers.cjs').Timer, event?: string, since: number, question?: string, replies?: boolean}>} */
   waits = new Map();
   /** The open waits for events that began in this turn. @type {Set<AnyWait>} */
   newWaits = new Set();
@@ -86,6 +103,7 @@ class Execution extends Transaction {
     super(actor, actorId);
     this.seed = seed;
     this.version = version;
+    this.commitsAnswers = version >= 2;
   }
 
   /** @param {Request} request */
@@ -93,7 +111,52 @@ class Execution extends Transaction {
     this.checkChange();
     const { tree, target, args } = request;
     const child = this.add(new Child(request, null), tree ? `workflow\n${canonical(tree)}\n${canonical(args)}` : `call\n${target}\n${canonical(args)}`);
+    const pending = child.pending(() => this.cancel(child));
+    this.submitted.set(pending, child);
+    return pending;
+  }
+
+  /** @param {Request} request @param {object} [to] a value of submit() */
+  answer(request, to) {
+    this.checkChange();
+    const { kind, target, event, path = '', refusal = null, tags = [], args } = request;
+    const child = new Child(request, null);
+    const receiver = (child.receiver = this.requestOf(to));
+    const details = JSON.stringify([event, path, refusal, [...tags].sort(byCodePoint)]);
+    this.add(child, `${kind}\n${receiver ? `${receiver.digest}\n${receiver.ordinal}` : target}\n${details}\n${canonical(args)}`);
     return child.pending(() => this.cancel(child));
+  }
+
+  /** @param {string} name @param {() => unknown} code @param {object | undefined} policy */
+  step(name, code, policy) {
+    this.checkChange();
+    this.requireVersion2('step');
+    const child = this.add(new Child({ kind: 'step', target: name, policy, args: '' }, null), `step\n${name}`);
+    if (this.running) this.steps.set(child, AsyncResource.bind((/** @type {Parameters<Closure>[0]} */ enter) => enter(code)));
+    return child.pending(() => this.cancel(child));
+  }
+
+  /** Returns the code of an open step. @param {number} number */
+  closure(number) {
+    const child = this.open.get(number);
+    return child && this.steps.get(child);
+  }
+
+  /** Adds an item to the turn. A replay only applies the limits, so that it throws the same errors. @param {number} size @param {() => string} send returns its JSON */
+  emit(size, send) {
+    this.checkChange();
+    this.requireVersion2('emit');
+    if (!this.running) return;
+    const [count, bytes] = [this.items.length + 1, this.itemBytes + size];
+    if (count > MAX_ITEMS || bytes > MAX_ITEM_BYTES)
+      throw new BadResult(`the function emitted too much between two waits: ${count} items with ${bytes} bytes of JSON (limit ${MAX_ITEMS} items and ${MAX_ITEM_BYTES} bytes); emit them from a step instead`);
+    this.items.push(this.replaying ? '' : send());
+    this.itemBytes = bytes;
+  }
+
+  /** @param {string} name */
+  requireVersion2(name) {
+    if (this.version < 2) throw new Refused(`upgrade required: ${name}() works only in a call that has started, or continued as new, after all nodes were upgraded`);
   }
 
   /** @param {Child} child */
@@ -124,29 +187,41 @@ class Execution extends Transaction {
     return this.wait(undefined, duration, () => ({}));
   }
 
-  /** @param {string} name @param {number} [timeout] */
-  event(name, timeout) {
-    return this.wait(name, timeout, () => ({ error: remoteError({ type: 'timeout', message: `no answer to ${name} within ${(timeout ?? 0) / 1000} s` }) }));
+  /** @param {string} name @param {number} [timeout] @param {string} [question] JSON @param {(value: any) => unknown} [reply] */
+  event(name, timeout, question, reply) {
+    const expired = () => ({ error: remoteError({ type: 'timeout', message: `no answer to ${name} within ${(timeout ?? 0) / 1000} s` }) });
+    const received = this.wait(name, timeout, expired, { question, replies: reply && true });
+    if (!reply) return received;
+    const handled = received.then((input) => this.replies.handle(input, reply, (error) => this.cancelled && error instanceof Cancelled));
+    handled.catch(() => {}); // like every wait, it is not an unhandled rejection
+    return Object.assign(handled, { cancel: received.cancel });
   }
 
-  /** @param {string | undefined} event @param {number | undefined} duration @param {() => {error?: Error}} expired */
-  wait(event, duration, expired) {
+  /** Returns the outcome of a wait that consumes an answer. A wait with a handler gets the whole input. @param {Input} input @param {boolean} [hasHandler] */
+  consume(input, hasHandler = false) {
+    const { ask, error, value = null } = input;
+    this.replies.consume(ask, hasHandler);
+    return error ? { error: remoteError(error) } : { value: hasHandler ? input : value };
+  }
+
+  /** @param {string | undefined} event @param {number | undefined} duration @param {() => {error?: Error}} expired @param {{question?: string, replies?: boolean}} [details] */
+  wait(event, duration, expired, details = {}) {
     const wait = new Wait();
     const early = event && this.running ? this.unread.get(event)?.shift() : undefined;
-    if (early) wait.settle(answerOf(early));
+    if (early) wait.settle(this.consume(early, details.replies));
     else if (duration !== undefined && duration <= 0 && !(event && this.version >= 2)) wait.settle(expired());
     else if (this.running) {
       // The rounding to nanoseconds removes the error of binary fractions, as in 0.1 * 3.
       const deadline = duration !== undefined && this.time + (duration > 0 ? Math.max(1, Math.ceil(Math.round(duration * 1e6) / 1000)) : 0);
       if (event) this.newWaits.add(wait);
-      this.waits.set(wait, { event, since: this.time, timer: deadline ? this.timers.add(deadline, wait.site, () => this.close(wait, expired())) : undefined });
+      this.waits.set(wait, { ...details, event, since: this.time, timer: deadline ? this.timers.add(deadline, wait.site, () => this.close(wait, expired())) : undefined });
     }
     return wait.pending(() => this.close(wait, { error: cancellation('') }));
   }
 
   /** @param {() => unknown} code */
   shield(code) {
-    if (this.version < 2) throw new Refused('upgrade required: shield() works only in a call that has started, or continued as new, after all nodes were upgraded');
+    this.requireVersion2('shield');
     const wait = new Wait();
     this.shielded.add(wait);
     this.shields.run(code, (outcome) => {
@@ -192,11 +267,13 @@ class Execution extends Transaction {
     this.forbidden ??= { what, line: String(new Site()) };
   }
 
-  /** Stops the function's remaining code, after it has returned or thrown. */
+  /** Stops the function's remaining code, after it has returned or thrown. The call ends after its open steps. */
   stop() {
+    for (const child of this.steps.keys()) this.cancel(child);
     this.running = false;
     this.timers.clear();
     this.waits.clear();
+    this.replies.abandon();
   }
 
   /** @param {Input} input */
@@ -204,7 +281,7 @@ class Execution extends Transaction {
     if (input.kind === 'outcome') return this.complete(input);
     if (input.kind === 'cancel' && this.running && !this.shields.end) return this.interrupt(cancellation(input.reason));
     const name = input.kind === 'event' ? (input.event ?? '') : null;
-    for (const [wait, { event }] of this.waits) if (event === name) return this.close(wait, answerOf(input));
+    for (const [wait, { event, replies }] of this.waits) if (event === name) return this.close(wait, this.consume(input, replies));
     if (!this.unread.get(name)?.push(input)) this.unread.set(name, [input]);
   }
 
@@ -213,6 +290,7 @@ class Execution extends Transaction {
     const child = this.open.get(request);
     if (!child) return;
     this.open.delete(request);
+    this.steps.delete(child);
     if (state === 'FAILED' || state === 'EXPIRED') this.failed.push(child);
     const failure = state === 'CANCELLED' ? { ...error, type: 'cancelled' } : { type: state.toLowerCase(), ...error };
     child.outcome = state === 'FINISHED' ? { value } : { error: remoteError(failure) };
@@ -237,8 +315,5 @@ class Execution extends Transaction {
 
 /** The property of an error that holds the number of the request that failed. */
 const REQUEST = Symbol('request');
-
-/** @param {Input} input */
-const answerOf = ({ error, value = null }) => (error ? { error: remoteError(error) } : { value });
 
 module.exports = { Child, Execution, REQUEST };

@@ -3,15 +3,15 @@
 
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const pipe = require('./pipe.cjs');
-const { encodeStored } = require('./stored.cjs');
+const { draft, encodeStored, send } = require('./stored.cjs');
 
-// A generator waits for the node after this many frames or bytes, which bounds the node's buffer.
+// A function that sends items waits for the node after this many frames or bytes, which bounds the node's buffer.
 const WINDOW_FRAMES = 128;
 const WINDOW_BYTES = 256 << 10;
 
 /** @typedef {import('./runner.cjs').AnyRunner} Runner */
 
-/** The output of one call of a generator. */
+/** The items of one attempt. */
 class Stream {
   pending = ''; // the checkpoint that commits with the next item
   frames = 0;
@@ -47,13 +47,33 @@ class Stream {
 
   /** Sends an item with the pending checkpoint, and reports whether the node will acknowledge it. @param {string} item */
   write(item) {
-    this.bytes += Buffer.byteLength(item) + Buffer.byteLength(this.pending);
+    const { pending } = this;
+    this.pending = '';
+    return this.append(item, pending);
+  }
+
+  /** @param {string} item @param {string} checkpoint */
+  append(item, checkpoint) {
+    this.bytes += Buffer.byteLength(item) + Buffer.byteLength(checkpoint);
     const waits = ++this.frames === WINDOW_FRAMES || this.bytes >= WINDOW_BYTES;
     if (waits) this.frames = this.bytes = 0;
-    pipe.writeAppend(this.seq, waits, this.pending, item);
-    this.pending = '';
+    pipe.writeAppend(this.seq, waits, checkpoint, item);
     return waits;
   }
+}
+
+/** Adds an item to the running turn or attempt. @param {Runner} runner @param {import('./strays.cjs').Origin} origin @param {unknown} value */
+function emit(runner, origin, value) {
+  if (origin.execution) {
+    const item = draft(runner, value, 'item');
+    return origin.execution.emit(Buffer.byteLength(item.text), () => send(runner, item));
+  }
+  if (origin.scope) throw new TypeError('an actor method cannot emit items; return them, or add @durable to the method');
+  if (runner.log.seq !== origin.seq) throw new Error('the call has already ended');
+  const stream = origin.stream ?? (origin.emitted ??= new Stream(runner));
+  if (!stream.append(encodeStored(runner, value, 'item'), '')) return;
+  runner.requests.awaitAppended();
+  runner.receive?.(); // this may have read the frame that a generator is waiting for
 }
 
 /** Stores a checkpoint of the running call. @param {Runner} runner @param {import('./strays.cjs').Origin} origin @param {unknown} value */
@@ -66,4 +86,4 @@ function checkpoint(runner, origin, value) {
   runner.requests.awaitAppended();
 }
 
-module.exports = { Stream, checkpoint };
+module.exports = { Stream, checkpoint, emit };

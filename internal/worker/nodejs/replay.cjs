@@ -16,7 +16,7 @@ const MAX_WAITS = 32; // MaxWaits of package messages
 /**
  * @typedef {InstanceType<typeof import('./execution.cjs').Child>} Child
  * @typedef {{kind: string, number: number, target?: string, digest: string, ordinal?: number, line?: string}} RecordedRequest
- * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, requests?: RecordedRequest[]}} Turn
+ * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, attempt?: number, requests?: RecordedRequest[]}} Turn
  * @typedef {{state: 'suspended' | 'continued' | 'finished' | 'failed' | 'cancelled', members: string[], value?: unknown}} Ending value is the result or the error
  */
 
@@ -35,11 +35,11 @@ async function idle() {
   await new Promise((resolve) => process.nextTick(resolve));
 }
 
-/** @param {{kind?: string, target?: string}} request */
-const label = ({ kind, target }) => target ?? (kind === 'cancel' ? 'a cancellation' : 'a workflow');
+/** @param {{kind?: string, target?: string, event?: string}} request */
+const label = ({ kind, target, event }) => (event ? `an ${kind === 'ask' ? 'ask' : 'answer'} for the event ${event}` : kind === 'step' ? `the step ${target}` : target) ?? (kind === 'cancel' ? 'a cancellation' : 'a workflow');
 
 /** @param {Child} child */
-const labelOf = (child) => label({ kind: child.cancels ? 'cancel' : '', target: child.request.target });
+const labelOf = (child) => label(child.cancels ? { kind: 'cancel' } : child.request);
 
 /** @param {Child} child */
 const lineOf = (child) => String(child.site) || String(child.cancels?.site ?? '');
@@ -58,8 +58,8 @@ function requestOf(thrown) {
 /** The running function of one round. It cannot be used after a Stall. */
 class Coroutine {
   number = 0; // of the last turn
-  attempt = 0; // that last ran it
-  partial = false; // that attempt has replayed only part of the journal
+  ran = 0; // the attempt that ran the last turn, which may not have committed; 0 if that turn was replayed
+  partial = 0; // the attempt of a turn that is still replaying
   lastRequest = 0;
   /** Received, but not delivered yet. @type {import('./execution.cjs').Input[]} */
   inputs = [];
@@ -76,23 +76,31 @@ class Coroutine {
   /** Runs a new turn. @param {Turn} turn @returns {Promise<Ending>} */
   async run(turn) {
     const { execution } = this;
+    execution.replaying = false;
     await this.advance(turn);
-    const members = [`"runtime":"${RUNTIME}","version":${execution.version}`];
+    const members = [`"runtime":"${RUNTIME}","version":${execution.version}`, ...execution.replies.members()];
+    if (execution.items.length) members.push(`"items":[${execution.items.splice(0)}]`);
     const requests = this.take();
     if (requests.length) members.push(`"requests":[${requests}]`);
     if (execution.unsent.size) members.push('"more":true');
-    else if (this.end) return this.ending(this.end, members);
+    else if (this.end && !execution.steps.size) return this.ending(this.end, members);
     const awaits = [];
-    for (const [wait, { event, since, timer }] of execution.waits) if (event && awaits.length < MAX_AWAITS) awaits.push({ event, since, until: timer?.deadline, line: String(wait.site) });
+    for (const [wait, { event, since, timer, question, replies }] of execution.waits) {
+      if (!event || awaits.length === MAX_AWAITS) continue;
+      const text = JSON.stringify({ event, since, until: timer?.deadline, line: String(wait.site), replies });
+      awaits.push(question ? `${text.slice(0, -1)},"question":${question}}` : text);
+    }
     const waits = [];
     for (const child of execution.open.values()) if (child.waiters.length && waits.push(child.number) === MAX_WAITS) break;
-    members.push(JSON.stringify({ deadline: this.deadline(), awaits, waits, line: this.line() }).slice(1, -1));
+    members.push(`"awaits":[${awaits}]`, JSON.stringify({ deadline: this.deadline(), waits, line: this.line() }).slice(1, -1));
     return { state: 'suspended', members };
   }
 
   /** Runs a recorded turn, and throws a Stall unless the function decides as it did then. @param {Turn} turn @param {boolean} anyDeadline */
   async replay(turn, anyDeadline) {
-    const { unsent, timers } = this.execution;
+    const { unsent, timers, steps } = this.execution;
+    this.execution.replaying = true;
+    this.ran = 0;
     await this.advance(turn);
     let missing;
     for (const recorded of turn.requests ?? []) {
@@ -102,7 +110,7 @@ class Coroutine {
       else missing ??= recorded;
     }
     if (missing || (unsent.size && !turn.more)) throw this.otherRequests(missing);
-    if (this.end && !turn.more) throw this.mismatch('', 'the function ended during replay, but the original run was still waiting at this point');
+    if (this.end && !steps.size && !turn.more) throw this.mismatch('', 'the function ended during replay, but the original run was still waiting at this point');
     const { deadline = 0 } = turn;
     if (deadline === this.deadline() || deadline < 0 || anyDeadline) return;
     const [now, then] = [this.deadline(), deadline].map((time) => (time ? `${(time - turn.time) / 1e6} s` : 'none'));
@@ -114,8 +122,9 @@ class Coroutine {
     const { execution } = this;
     const first = this.number === 0;
     this.number = turn.number;
-    Object.assign(execution, { time: turn.time, shouldContinue: turn.should_continue ?? false, running: !this.end });
+    Object.assign(execution, { time: turn.time, shouldContinue: turn.should_continue ?? false, running: !this.end, items: [], itemBytes: 0 });
     execution.newWaits.clear();
+    execution.replies.made.length = 0;
     this.inputs.push(...(turn.inputs ?? []));
     if (execution.version >= 2) this.inputs.sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
     try {
@@ -191,7 +200,7 @@ class Coroutine {
       size += sizeOf(request);
       if (taken.length === MAX_REQUESTS || (taken.length && size > MAX_TURN_BYTES)) break;
       this.sent(identity, child, this.lastRequest + 1);
-      const role = cancels ? { kind: 'cancel', of: cancels.number } : { awaited: !this.end && child.waiters.length > 0 };
+      const role = cancels ? { kind: 'cancel', of: cancels.number } : { of: child.receiver?.number, awaited: !this.end && child.waiters.length > 0 };
       taken.push(requestJSON(request, { ...role, number: child.number, digest, ordinal, line: lineOf(child) }));
     }
     return taken;
@@ -201,9 +210,10 @@ class Coroutine {
   sent(identity, child, number) {
     this.execution.unsent.delete(identity);
     child.number = number;
-    child.request = { target: child.request.target, args: '' }; // frees the arguments
+    const { kind, target, event } = child.request;
+    child.request = { kind, target, event, args: '' }; // frees the arguments
     this.lastRequest = Math.max(number, this.lastRequest);
-    if (!child.cancels) this.execution.open.set(number, child);
+    if (!child.cancels && !kind?.startsWith('answer')) this.execution.open.set(number, child);
   }
 
   /** @param {{value: unknown, threw: boolean}} end @param {string[]} members @returns {Ending} */

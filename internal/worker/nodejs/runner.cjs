@@ -105,10 +105,14 @@ class Runner {
     Object.assign(globalThis, { elasticcode, [Symbol.for('elasticcode')]: elasticcode });
   }
 
+  async start() {
+    for (const hook of lifecycle.startHooks) await hook();
+  }
+
   async load() {
     if (this.hello.root) process.chdir(this.hello.root);
     await this.module.load(this.hello.file);
-    for (const hook of lifecycle.startHooks) await hook();
+    await this.start();
     this.variables.note();
     process.exit = /** @type {any} */ (
       (/** @type {number} */ code) => {
@@ -342,6 +346,6 @@ async function main() {
   }
 }
 
-module.exports = {};
+module.exports = { Runner };
 
-void main();
+if (require.main === module) void main();

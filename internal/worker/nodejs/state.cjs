@@ -23,6 +23,8 @@ class Variables {
   constructor() {
     /** @type {Request | null} */
     this.request = null;
+    /** Replaces the request's call ID during a replay. @type {string | undefined} */
+    this.call = undefined;
     /** @type {Record<string, string | undefined>} */
     this.now = { ...process.env };
     this.first = this.now;
@@ -56,7 +58,7 @@ class Variables {
   /** Sets the variables that identify the running call. Few functions use them, so they are parsed on demand. */
   name() {
     const names = {
-      FLOW_CALL: () => this.request?.call,
+      FLOW_CALL: () => this.call ?? this.request?.call,
       FLOW_TRACKING: () => this.request?.tracking,
       FLOW_ATTEMPT: () => this.request?.target.attempt,
       FLOW_SOCKET: () => this.request?.target.socket,

@@ -32,7 +32,7 @@ function cannotWait() {
 }
 
 /** @type {any} */
-const UNSENT = Object.freeze({ then: cannotWait, catch: cannotWait, finally: cannotWait, cancel: cannotWait });
+const UNSENT = { then: cannotWait, catch: cannotWait, finally: cannotWait, cancel: cannotWait };
 
 /** What one run of a method has changed, apart from its attributes. */
 class Transaction {
@@ -47,13 +47,28 @@ class Transaction {
     this.deleted = false;
     this.constructing = false;
     this.closed = false;
+    this.commitsAnswers = false;
+    /** The request behind each value of submit(), or for a plain method its number. @type {WeakMap<object, any>} */
+    this.submitted = new WeakMap();
   }
 
   /** @param {Request} request @returns {import('elasticcode').Pending<any>} */
   submit(request) {
     this.checkChange();
-    this.requests.push(request);
-    return UNSENT;
+    const pending = Object.freeze({ ...UNSENT });
+    this.submitted.set(pending, this.requests.push(request));
+    return pending;
+  }
+
+  /** @param {Request} request @param {object} [child] a value of submit() @returns {import('elasticcode').Pending<any>} */
+  answer(request, child) {
+    return this.submit({ ...request, of: this.requestOf(child) });
+  }
+
+  /** @param {object | undefined} child */
+  requestOf(child) {
+    if (child && !this.submitted.has(child)) throw new TypeError('this call can be answered only by the code that submitted it');
+    return child && this.submitted.get(child);
   }
 
   /** @type {import('elasticcode').ThisCall['remind']} */

@@ -1,13 +1,7 @@
-// Package python embeds the modules of the Python runner, so that flowcli can import an app as a
-// worker does.
+// Package python embeds the source reader for Python modules.
 package python
 
-import "embed"
-
-// Modules contains the package flow_runner.
-//
-//go:embed flow_runner/*.py
-var Modules embed.FS
+import _ "embed" // for Parser
 
 // Parser is the script that lists the functions in a module's source code.
 //

@@ -20,6 +20,12 @@ def _fields(project: Path) -> dict[str, str]:
     return dict(re.findall(r'^([a-z-]+) = "(.*)"$', (project / "pyproject.toml").read_text("utf-8"), re.M))
 
 
+def _extras(project: Path) -> str:
+    """Returns the metadata for the optional dependencies. Each extra has one requirement, with a minimum version."""
+    extras = re.findall(r'^([a-z-]+) = \["([a-z-]+>=.*)"\]$', (project / "pyproject.toml").read_text("utf-8"), re.M)
+    return "".join(f'Provides-Extra: {name}\nRequires-Dist: {requirement}; extra == "{name}"\n' for name, requirement in extras)
+
+
 class Distribution:
     """The PEP 517 hooks for the project in a directory, which ships some of the packages next to this backend."""
 
@@ -33,6 +39,7 @@ class Distribution:
             "WHEEL": "Wheel-Version: 1.0\nGenerator: backend\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
         }
         if self.name == NAME:
+            self.info["METADATA"] += _extras(project)
             self.info["entry_points.txt"] = f"[pytest11]\n{NAME} = {fields[NAME]}\n"
         else:
             self.info["METADATA"] += f"Requires-Dist: {NAME}=={version}\n"

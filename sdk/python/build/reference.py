@@ -24,23 +24,15 @@ This page lists the public API of the package `elasticcode`. The [Python guide](
 shows how to install and use it. [Python functions](functions.md) describes how workers run your
 code, and [Settings](settings.md) lists the keywords of the decorators.
 
-The page uses these [terms](../concepts.md):
-
-- A **network** is a Flow cluster, and a **node** is one of its servers.
-- A **processor** is a deployed module. Each of its functions has a **socket**, which is the address
-  that you send calls to.
-- A call is **durable** once the network has stored it on disk. A **durable function** is something
-  else: a function that resumes where it left off after a crash.
-- A **workflow** is a tree of **parts**. A **step** is a part that calls one function, and an
-  **event** is a part that waits for an answer, such as an approval. A **path**, such as `1.0`, is a
-  part's position in the tree.
-- An **actor** is an instance of a class, whose state Flow stores between calls. A method
-  **commits** when it has returned and Flow has stored its changes.
-- A **blob** is binary data, such as a file, that is stored outside a call's JSON."""
+[Concepts](../concepts.md) defines most terms, and the [workflow reference](workflows.md) defines
+*part*, *step* and *path*. A call is **durable** once the network has stored it on disk, which does
+not make it a durable function. An actor's method **commits** when it has returned and Flow has
+stored its changes."""
 
 # Each section has a title, the module that users import from, and its definitions as module.name.
 SECTIONS = (
     ("Calls", "elasticcode", "socket.Socket result.Result _results._progress.Progress _results._items.Items _background._mux.flush"),
+    ("Schedules", "elasticcode", "_calls._schedules.Schedules _calls._schedules.Schedule"),
     ("Connections", "elasticcode", "_transport._client.connect _transport._client.Network"),
     (
         "Workflows",
@@ -56,7 +48,7 @@ SECTIONS = (
     ),
     ("Hooks of apps", "elasticcode", "_lifecycle.on_start _lifecycle.around_call"),
     ("Webhooks", "elasticcode", "_functions._webhook.webhook _functions._webhook.Request _functions._webhook.Response"),
-    ("Durable functions", "elasticcode", "_functions._durable.durable _functions._durable.continue_as_new"),
+    ("Durable functions", "elasticcode", "_functions._durable.durable _functions._steps.step _functions._durable.continue_as_new"),
     ("Inside a function", "elasticcode", "call.task call.this_call call.Call errors.Retry"),
     (
         "Errors",
@@ -64,7 +56,11 @@ SECTIONS = (
         "errors.FlowError errors.Refused errors.NotFound errors.Gone errors.Full errors.Denied errors.Unreachable errors.Timeout "
         "errors.RemoteError errors.Cancelled errors.Expired errors.Quarantined errors.TimeLimit",
     ),
-    ("Testing", "elasticcode.testing", "testing.local testing.Local _testing._payloads.Refusal _testing._failures.Stalled _testing._node.node _testing._node.Node"),
+    (
+        "Testing",
+        "elasticcode.testing",
+        "testing.local testing.Local _testing._recordings.replay _testing._payloads.Refusal _testing._failures.Stalled _testing._node.node _testing._node.Node",
+    ),
     ("Declaring objects", "elasticcode.network", "network.declare network.Declared network.Queue network.Processor network.Endpoint network.Plug"),
     ("Class decorators", "elasticcode.decorators", "decorators.processor decorators.socket decorators.plug _objects.ProcessorBase"),
 )

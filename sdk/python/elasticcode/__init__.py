@@ -23,8 +23,11 @@ from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound,
 
 if TYPE_CHECKING:
     from ._background._mux import flush
+    from ._calls._schedules import Schedule, Schedules
+    from ._calls._transactions import OUTBOX_SQL as OUTBOX_SQL
     from ._decoding import decode
     from ._functions._batching import batched
+    from ._functions._steps import step
     from ._functions._webhook import Request, Response, webhook
     from ._results._items import Items
     from ._results._progress import Progress
@@ -40,8 +43,11 @@ _LATER = {
     name: module
     for module, names in {
         "_background._mux": "flush",
+        "_calls._schedules": "Schedule Schedules",
+        "_calls._transactions": "OUTBOX_SQL",
         "_decoding": "decode",
         "_functions._batching": "batched",
+        "_functions._steps": "step",
         "_functions._webhook": "Request Response webhook",
         "_results._items": "Items",
         "_results._progress": "Progress",
@@ -69,5 +75,6 @@ __all__ = [
     "Actor", "Blob", "Call", "Cancelled", "Denied", "Directory", "Expired", "File", "FlowError", "Full", "Gone", "Items", "Network", "NotFound", "Progress", "Quarantined",
     "Refused", "RemoteError", "Request", "Response", "Result", "Retry", "Socket", "TimeLimit", "Timeout", "Tree", "Unreachable", "actor", "around_call", "batched", "blob",
     "connect", "continue_as_new", "decode", "durable", "event", "expr", "filter_items", "flush", "funnel", "on_start", "parallel", "pipeline", "readonly", "register",
-    "segment", "sleep", "switch", "task", "template", "this_call", "upload", "value", "webhook",
+    "segment", "sleep", "step", "switch", "task", "template", "this_call", "upload", "value", "webhook",
+    "Schedule", "Schedules",
 ]  # fmt: skip

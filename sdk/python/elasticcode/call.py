@@ -80,6 +80,7 @@ _local: ContextVar[dict[str, str] | None] = ContextVar("local", default=None)
 class _Checkpoints(Protocol):
     def checkpoint(self, value: Any) -> None: ...
     def last(self) -> Any: ...
+    def emit(self, value: Any) -> None: ...
 
 
 _local_checkpoints: ContextVar[_Checkpoints] = ContextVar("local_checkpoints")
@@ -93,14 +94,13 @@ def task(function: Callable[P, Tree[R]], /, **settings: Any) -> Task[P, Tree[R],
 @overload
 def task(function: Callable[P, R], /, **settings: Any) -> Task[P, R, R]: ...
 @overload
-def task(*, name: str | None = None, convert: bool = False, binary: bool = False, **settings: Unpack[TaskSettings]) -> _Decorator: ...
-def task(function: Any = None, /, *, convert: bool = False, binary: bool = False, **settings: Any) -> Any:
+def task(*, name: str | None = None, convert: bool = False, binary: bool = False, pure: bool = False, **settings: Unpack[TaskSettings]) -> _Decorator: ...
+def task(function: Any = None, /, *, convert: bool = False, binary: bool = False, pure: bool = False, **settings: Any) -> Any:
     """A decorator that configures a function's socket. It accepts the settings that the settings reference marks with
     `@task`, such as `retries`, `time_limit`, `rate_limit` and `cron`.
 
-    `flowcli spawn` reads the settings from the source code, so they must be literals. If you deploy with `--app` or
-    `--django`, Flow imports the code instead. The settings can then be expressions, and you can choose the socket's
-    name with `name`.
+    A setting can be any expression, which a worker evaluates when it imports the module. In an app, you can choose the
+    socket's name with `name`.
 
     If a user changes a setting directly on the socket, that value overrides the one in the decorator.
 
@@ -108,10 +108,13 @@ def task(function: Any = None, /, *, convert: bool = False, binary: bool = False
     `Socket` methods that the decorator adds to the function: `enqueue` (alias `delay`), `aenqueue`, `submit`,
     `options`, `step` and `map`. Arguments and results arrive as the types that the function declares.
 
+    `pure=True` promises that the function has no side effects. `flowcli check` and `flowcli reproduce` then run it on
+    your machine without asking. It changes nothing on a node.
+
     `convert` and `binary` have an effect only in [edition 1](values.md#edition-1). There, `convert=True` converts the
     arguments to their annotated types, and `binary=True` sends the arrays and tables in the result as blobs.
     """
-    _settings.check("task", settings, TASK, ("binary", "convert", "name"))
+    _settings.check("task", settings, TASK, ("binary", "convert", "name", "pure"))
 
     def mark(function: Any) -> Any:
         if convert:
@@ -122,6 +125,8 @@ def task(function: Any = None, /, *, convert: bool = False, binary: bool = False
             vars(function)["__task__"] = {**vars(function).get("__task__", {}), **settings}
             if binary:
                 vars(function)["__binary__"] = True
+            if pure:
+                vars(function)["__pure__"] = True
             methods = _Methods(function)
             for name, method in _METHODS.items():
                 vars(function).setdefault(name, methods.bind(method))
@@ -181,6 +186,7 @@ class Call:
         self.socket: str = variables["FLOW_SOCKET"]  # the socket's name
         self.attempt: int = int(variables["FLOW_ATTEMPT"])  # the attempt number
         self.traceparent: str = variables.get("TRACEPARENT", "")  # the W3C trace context, or `""` if the call is not traced
+        self.step: str = _step_name(self._known)  # in a durable function's step, the step's name; otherwise `""`
 
     @property
     def key(self) -> str:
@@ -253,8 +259,28 @@ class Call:
             raise Refused(f"progress values must be non-negative numbers, got {done!r} of {total!r}")
         details = () if message == "" and data is None else (_progress_details(message, data),)
         runner = sys.modules.get("flow_runner")  # only workers have it
-        if runner is not None:
+        if runner is not None and not getattr(_scope.current.get(), "replaying", False):
             runner.progress(int(done), int(total), *details)
+
+    def emit(self, value: Any) -> None:
+        """Adds an item to the call's stream, as `yield` does in a generator. `Result.items()` reads the items. An item
+        can have up to 256 KiB of JSON.
+
+        In a durable function, the items of a turn are stored with that turn, exactly once. They can total 256 KiB.
+
+        In a step, the item is added to the durable function's stream immediately. Items are never withdrawn, so a
+        retried step or task emits its items again.
+        """
+        running = _scope.current.get()
+        if running is None:
+            appender = self._checkpoints("emit() is")
+            if not hasattr(appender, "emit"):
+                raise Refused("upgrade required: this node does not support emit()")
+            appender.emit(value)
+        elif running.durable:
+            execution_with_steps("emit()").emit(value)
+        else:
+            raise Refused("an @actor method cannot emit items; return them, or make the method @durable")
 
     # Files
 
@@ -306,12 +332,12 @@ class Call:
         """The latest checkpoint of this attempt or an earlier one, or `None`."""
         return None if _scope.current.get() is not None else self._checkpoints().last()
 
-    def _checkpoints(self) -> _Checkpoints:
+    def _checkpoints(self, what: str = "checkpoints are") -> _Checkpoints:
         if _local.get() is not None:
             return _local_checkpoints.get()
         found: _Checkpoints | None = getattr(sys.modules.get("flow_runner"), "appender", lambda: None)()
         if found is None:
-            raise Refused("checkpoints are only available while the call runs, and not in a child process that the call starts")
+            raise Refused(f"{what} only available while the call runs, and not in a child process that the call starts")
         return found
 
     # Actors
@@ -379,6 +405,21 @@ def execution(what: str) -> Execution:
     if running is None or not running.durable:
         raise Refused(f"{what} is only available in a @durable function that Flow is running; in a test, use Socket(function)(…) inside `with testing.local(module):`")
     return cast("Execution", running)
+
+
+def execution_with_steps(what: str) -> Execution:
+    """Like execution(), for an operation that needs version 2 of the replay rules."""
+    running = execution(what)
+    if not hasattr(running, "step") or running.version < 2:
+        raise Refused(f"upgrade required: {what} needs a durable call that started, or continued as new, at feature level 10 or higher; see `flowcli upgrade check`")
+    return running
+
+
+def _step_name(local: dict[str, Any] | None) -> str:
+    if local is not None:
+        return str(local.get("stepName", ""))
+    variable = getattr(sys.modules.get("flow_runner"), "step", None)
+    return "" if variable is None else str(variable.get())
 
 
 def _of_actor(what: str) -> Transaction:

@@ -10,13 +10,13 @@ import time
 import warnings
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Generic, NoReturn, TypeVar, cast
 
 from . import _hints
 from ._background import _mux
 from ._background._group import ENDS, Group, Listener
 from ._durable import _scope
-from ._results import _notebook
+from ._results import _answers, _notebook
 from ._results._items import Items
 from ._results._members import Members
 from ._results._progress import Progress, progress_of
@@ -25,12 +25,17 @@ from ._values import _tags, _time
 from .errors import Cancelled, FlowError, Gone, NotFound, Refused, Timeout, remote_error
 
 if TYPE_CHECKING:
+    from ._durable._replay import Execution
+    from ._durable._transaction import Request, Transaction
     from ._results._declared import Declared
     from ._values._files import File
 
 R = TypeVar("R")
 
 _REPORT_WAIT_AFTER = 0.25  # seconds; a report costs a log entry
+METHODS_CANNOT_WAIT = (
+    "an actor method cannot wait for a call, because the call is sent only after this method has returned; use submit(…) without waiting, or make the method @durable and await it"
+)
 
 
 class _Text(str):
@@ -411,17 +416,44 @@ class Result(Generic[R]):
                 raise error or Refused(f"workflow {self.id} has finished, and is not waiting for the event {event}")
 
     def question(self, event: str, *, path: str = "") -> Any:
-        """Returns the input of an event that the workflow is waiting for, such as the order to approve."""
+        """Returns the input of an event that the workflow is waiting for, such as the order to approve. For a durable
+        function, it returns the `question` of `event()`.
+        """
         return _encoding.decode(self._ask("Workflows/GetQuestion", {"id": self.id, "event": event, "path": _path(path)})["value"], self._group.network)
 
     def answer(self, event: str, value: Any = None, *, path: str = "") -> None:
         """Answers an event of a workflow or durable function. If the event has not been reached yet, the answer is kept
         until it is. If several parts of the workflow are waiting for the event, `path` selects one.
+
+        In an actor's method or a durable function, the answer is sent exactly once, when that code commits. If it
+        cannot be delivered, the sender's history says so.
         """
         if not isinstance(event, str):
             raise Refused(f"the first argument of answer() must be the event's name, as in answer(NAME, {event!r}); to list the event names, print result.awaits")
+        if receiver := self._receiver():
+            _answers.add(receiver[0], "answer", receiver[1], event, value, {"path": _path(path)})
+            return
         with _encoding.uploaded(value, self._group.network or _client.current(), edition=self._edition) as data:
             self._answer(event, path, data=data)
+
+    def ask(self, event: str, value: Any = None) -> Result[Any]:
+        """Answers an event of a durable function, and returns a `Result` for the function's reply.
+
+        The reply is the return value or the exception of the handler in `event(name, reply=handler)`. Without a
+        handler, it is `None`. If the call ends first, the `Result` fails with a `RemoteError` of the type `unanswered`.
+        """
+        _answers.check_event(event)
+        if receiver := self._receiver():
+            return Child(receiver[0], _answers.add(receiver[0], "ask", receiver[1], event, value, {}))
+        _answers.forbid_in_old_round("ask()")
+        with _encoding.uploaded(value, self._group.network or _client.current(), edition=self._edition) as data:
+            sent = self._ask("Workflows/Ask", {"id": self.id, "event": event, "data": data, "answerId": _client.new_key()})
+        return Result(str(sent["id"]), network=self._group.network)
+
+    def _receiver(self) -> tuple[Transaction, str | Request] | None:
+        """Returns the transaction that commits answers to this call, if there is one, and how it names the call."""
+        running = _answers.transaction(self._group.network)
+        return None if running is None else (running, self.id)
 
     def _edition(self) -> int:
         """Returns the edition of the call's function, or of the steps that its workflow has reached."""
@@ -435,7 +467,10 @@ class Result(Generic[R]):
 
     def refuse(self, event: str, reason: str = "", *, path: str = "") -> None:
         """Refuses an event. The part of the workflow that is waiting for the event fails with `reason`."""
-        self._answer(event, path, refuse=True, reason=reason)
+        if receiver := self._receiver():
+            _answers.add(receiver[0], "answer", receiver[1], event, None, {"path": _path(path), "refusal": reason})
+        else:
+            self._answer(event, path, refuse=True, reason=reason)
 
     def _answer(self, event: str, path: str, **fields: Any) -> None:
         self._ask("Workflows/Answer", {"id": self._workflow()["id"], "event": event, "path": _path(path), "answerId": _client.new_key(), **fields})
@@ -511,6 +546,100 @@ class Result(Generic[R]):
             return f"<Result: not sent: {self._error}>"
         stands = self._call["state"] if self._call else "sent" if self._id else "being sent"
         return f"<Result {self._id or '…'}: {stands}>"
+
+
+class Child(Result[R]):
+    """The Result of a call that a method or durable function has submitted. asyncio.wait() can use it as a future."""
+
+    def __init__(self, transaction: Transaction, request: Request) -> None:
+        self._transaction, self._request = transaction, request
+        self._watches: list[tuple[Callable[[Any], object], asyncio.Future[None]]] = []
+
+    def _execution(self) -> Execution:
+        if not self._transaction.durable:
+            raise Refused(METHODS_CANNOT_WAIT)
+        if _scope.current.get() is not self._transaction:
+            raise Refused("this Result cannot be used here, because it belongs to another durable call; do not keep a Result in a global variable")
+        return cast("Execution", self._transaction)
+
+    def _refuse(self, what: str, instead: str) -> NoReturn:
+        self._execution()
+        raise Refused(f"{what} is not available in a durable function; {instead}")
+
+    def __await__(self) -> Generator[Any, None, R]:
+        yield from self._execution().wait(self._request)
+        return self.result()
+
+    def result(self, timeout: float | str | None = None) -> R:
+        error = self.exception()
+        if error is not None:
+            raise error
+        assert self._request.outcome is not None
+        value = self._request.outcome.get("value")
+        return cast(R, value if self._declared is None else self._declared.convert(value))
+
+    def exception(self, timeout: float | str | None = None) -> FlowError | None:
+        execution, outcome = self._execution(), self._request.outcome
+        if outcome is None:
+            self._refuse("blocking on a call", "write `await result`")
+        if self._failure is None and outcome["state"] != "FINISHED":
+            state = outcome["state"].lower()
+            self._failure = remote_error(outcome.get("error") or {"type": state}, {"state": state})
+            execution.retrieve(self._request, self._failure)
+        return self._failure
+
+    def done(self) -> bool:
+        self._execution()
+        return self._request.outcome is not None
+
+    def cancelled(self) -> bool:
+        return self._request.outcome is not None and self._request.outcome["state"] == "CANCELLED"
+
+    def cancel(self, reason: str = "", *, force: bool = False) -> str:
+        if force:
+            self._refuse("cancel(force=True)", "use cancel(), and await the Result")
+        self._execution().cancel(self._request)
+        return "running" if self._request.outcome is None else str(self._request.outcome["state"]).lower()
+
+    def add_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
+        future = self._execution().watch(self._request)
+        future.add_done_callback(lambda _: future.cancelled() or callback(self))
+        self._watches.append((callback, future))
+
+    def remove_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
+        for kept, future in self._watches:
+            if kept == callback:
+                future.cancel()
+        self._watches = [watch for watch in self._watches if watch[0] != callback]
+
+    def _receiver(self) -> tuple[Transaction, str | Request] | None:
+        running = _answers.transaction()
+        return (running, self._request) if running is self._transaction else None
+
+    def get(self, timeout: float | str | None = None) -> R:
+        self._refuse("get()", "write `await result`, or `await asyncio.wait_for(result, seconds)`")
+
+    @property
+    def id(self) -> str:
+        self._refuse("a call's id", "let the call return its this_call().id, or pass it this_call().uuid()")
+
+    @property
+    def state(self) -> str:
+        self._refuse("a call's state", "use done(), or write `await result`")
+
+    @property
+    def _group(self) -> NoReturn:  # type: ignore[override]
+        self._refuse("this operation", "a Result supports only await, done() and cancel() in a durable function")
+
+    def __hash__(self) -> int:
+        """Returns a hash that is the same in every replay."""
+        fields = self._request.fields
+        return int(fields["digest"][:12], 16) + int(fields["ordinal"]) if "digest" in fields else id(self)
+
+    def __repr__(self) -> str:
+        return f"<Result of {self._request.fields.get('target', 'a workflow')}>"
+
+    _repr_html_ = __repr__
 
 
 def _forbid_in_durable() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import queue
+import sys
 import time
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
@@ -12,7 +13,8 @@ from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
 from . import _hints
 from ._background import _mux, _outbox
-from ._calls import _children, _dispatch
+from ._calls import _children, _dispatch, _tables, _transactions
+from ._results import _answers
 from ._results._declared import Declared
 from ._transport import _client, _editions, _encoding
 from ._values import _time
@@ -25,6 +27,8 @@ if TYPE_CHECKING:
     from datetime import datetime, timedelta
 
     from typing_extensions import ParamSpec
+
+    from ._calls._schedules import Schedules
 
     P = ParamSpec("P")
 else:  # only type checkers need it, and Python 3.9 has none
@@ -49,9 +53,32 @@ def _take(rest: Iterator[Any], most: int) -> tuple[list[Any], bool]:
     return elements, False
 
 
+def policy_of(
+    retries: int | None = None,
+    retry_delay: float | str | None = None,
+    time_limit: float | str | None = None,
+    timelimit: float | str | None = None,
+    no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
+) -> dict[str, Any]:
+    """Returns the options of a policy that are set, in the form of _transport._policy."""
+    if time_limit is not None and timelimit is not None and _time.seconds(time_limit) != _time.seconds(timelimit):
+        raise Refused("time_limit= and timelimit= have different values; both are spellings of one option, so remove one of them")
+    policy: dict[str, Any] = {"retries": retries, "retry_delay": retry_delay, "timelimit": timelimit if time_limit is None else time_limit}
+    if no_retry is not None:
+        kinds = [no_retry] if isinstance(no_retry, (str, type)) else no_retry
+        policy["no_retry"] = [kind if isinstance(kind, str) else _type_name(kind) for kind in kinds]
+    return {name: value for name, value in policy.items() if value is not None}
+
+
 def _type_name(kind: type[BaseException]) -> str:
     """Returns an exception class's name as it appears in failures."""
     return kind.__qualname__ if kind.__module__ == "builtins" else f"{kind.__module__}.{kind.__qualname__}"
+
+
+def _tag_list(tags: Mapping[str, object]) -> list[str]:
+    if not isinstance(tags, Mapping) or not all(isinstance(name, str) and "=" not in name for name in tags):
+        raise Refused(f'tags must be a dict whose keys are strings without "=", such as {{"order": 7}}, not {tags!r}')
+    return [f"{name}={value}" for name, value in tags.items()]
 
 
 def _put(due: queue.SimpleQueue[Result[Any]], result: Result[Any], _: FlowError | None) -> None:
@@ -77,6 +104,7 @@ class Socket(Sockets, Generic[P, R]):
 
     _enqueue_timeout = _dispatch.ENQUEUE_TIMEOUT
     _declared: Declared | None = None
+    _connection: Any = None  # from options(transaction=…)
 
     @overload
     def __init__(self: Socket[P, R], function: Callable[P, Coroutine[Any, Any, R]]) -> None: ...
@@ -127,12 +155,16 @@ class Socket(Sockets, Generic[P, R]):
         If the error is `Unreachable`, the call may or may not have been stored. To resend it without creating a
         duplicate, use `options(key=error.key)`.
         """
+        if self._connection is not None:
+            return self._typed(_transactions.insert(self._connection, self._row(a, k)))
         return self._typed(_dispatch.enqueue(*self._request(a, k), self._enqueue_timeout))
 
     async def aenqueue(self, *a: P.args, **k: P.kwargs) -> Result[R]:
         """Like `enqueue()`, without blocking the event loop. Concurrent calls share requests, and the time that a call
         waits behind others that are being stored does not count toward its timeout.
         """
+        if self._connection is not None:
+            return self._typed(await _transactions.ainsert(self._connection, self._row(a, k)))
         return self._typed(await _dispatch.aenqueue(*self._request(a, k), self._enqueue_timeout))
 
     def submit(self, *a: P.args, **k: P.kwargs) -> Result[R]:
@@ -150,9 +182,39 @@ class Socket(Sockets, Generic[P, R]):
         """
         return self._typed(_dispatch.submit(*self._request(a, k)))
 
+    @property
+    def schedules(self) -> Schedules:
+        """The socket's named schedules, such as one for each customer."""
+        from ._calls._schedules import MethodSchedules, Schedules  # slow to import
+
+        if self._options or self._policy:
+            raise Refused("options() does not apply to schedules; their calls use the socket's settings")
+        return (MethodSchedules if isinstance(self, MethodSocket) else Schedules)(self.name, self._request)
+
+    def answer(self, event: str, value: Any = None, *, tags: Mapping[str, object]) -> None:
+        """Answers an event of every unfinished call of this durable function that has all the `tags`. `{}` selects all
+        calls.
+
+        A call that is not waiting yet keeps the answer. Calls that are accepted later get nothing. The sender needs the
+        permission for the event, even if it owns the calls.
+        """
+        if isinstance(self, MethodSocket):
+            raise Refused(f"answer() would reach the calls of every actor, and not only this one; if you mean that, use Socket({self.name!r}).answer(…)")
+        _answers.check_event(event)
+        selected = _tag_list(tags)
+        if running := _answers.transaction():
+            _answers.add(running, "answer_socket", self.name, event, value, {"tags": selected})
+            return
+        _answers.forbid_in_old_round("Socket.answer()")
+        network = _client.current()
+        with _encoding.uploaded(value, network, edition=self._edition) as data:
+            network.ask("Workflows/AnswerSocket", {"socket": self.name, "tags": selected, "all": not selected, "event": event, "data": data, "answerId": _client.new_key()})
+
     def _request(self, a: Sequence[Any], k: Mapping[str, Any]) -> tuple[dict[str, Any], str | None]:
         """Returns the fields of a request, and its data."""
         self._check(a, k)
+        if "pandas" in sys.modules:
+            a, k = _tables.protect(self.name, a, k, self._enqueue_timeout)
         request = self._fields()
         if not (a and k):
             return request, _encoding.encode(k or a, "an argument", request, edition=self._edition)
@@ -162,8 +224,18 @@ class Socket(Sockets, Generic[P, R]):
             request["order"] = list(k)
         return request, None
 
+    def _row(self, a: Sequence[Any], k: Mapping[str, Any]) -> dict[str, str]:
+        """Returns the columns of a call in the outbox table."""
+        self._check(a, k)
+        return _transactions.row({"socket": self.name, **self._options, **({"policy": self._policy} if self._policy else {})}, a, k)
+
+    def _refuse_transaction(self) -> None:
+        if self._connection is not None:
+            raise Refused("transaction= works only with enqueue() and aenqueue(), because the call does not exist until the transaction commits")
+
     def _fields(self) -> dict[str, Any]:
         """Returns the fields of a request, except for its arguments."""
+        self._refuse_transaction()
         request = {"socket": self.name, **self._options}
         if self._policy:
             request["policy"] = self._policy
@@ -190,6 +262,7 @@ class Socket(Sockets, Generic[P, R]):
         timelimit: float | str | None = None,
         no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
         enqueue_timeout: float | str | None = None,
+        transaction: Any = None,
     ) -> Socket[P, R]:
         """Returns a copy of this handle that applies the given options to its calls.
 
@@ -202,24 +275,23 @@ class Socket(Sockets, Generic[P, R]):
 
         `retries`, `retry_delay`, `no_retry` and `time_limit` (alias `timelimit`) are the call's policy. Each one
         overrides the socket's setting, except that `no_retry` adds to the socket's list.
+
+        With `transaction`, `enqueue()` inserts the call into the table `flow_outbox`, and contacts no node. A source
+        creates the call if the transaction commits. Pass a Django or psycopg connection, or a SQLAlchemy session or
+        connection. `aenqueue()` takes the asynchronous ones.
         """
         other = copy.copy(self)
+        if transaction is not None:
+            other._connection = transaction
         if enqueue_timeout is not None:
             other._enqueue_timeout = _time.timeout(enqueue_timeout)
-        if time_limit is not None and timelimit is not None and _time.seconds(time_limit) != _time.seconds(timelimit):
-            raise Refused("time_limit= and timelimit= have different values; both are spellings of one option, so remove one of them")
-        policy = {"retries": retries, "retry_delay": retry_delay, "timelimit": timelimit if time_limit is None else time_limit}
-        other._policy = {**self._policy, **{name: value for name, value in policy.items() if value is not None}}
-        if no_retry is not None:
-            kinds = [no_retry] if isinstance(no_retry, (str, type)) else no_retry
-            other._policy["no_retry"] = [kind if isinstance(kind, str) else _type_name(kind) for kind in kinds]
+        other._policy = {**self._policy, **policy_of(retries, retry_delay, time_limit, timelimit, no_retry)}
         given = {"key": None if key is None else str(key), "priority": priority, "tracking": tracking}
         other._options = {**self._options, **{name: value for name, value in given.items() if value is not None}}
         if tags is not None:
-            if not isinstance(tags, Mapping) or not all(isinstance(name, str) and "=" not in name for name in tags):
-                raise Refused(f'tags must be a dict whose keys are strings without "=", such as {{"order": 7}}, not {tags!r}')
+            added = _tag_list(tags)
             kept = [tag for tag in self._options.get("tags", ()) if tag.partition("=")[0] not in tags]
-            other._options["tags"] = kept + [f"{name}={value}" for name, value in tags.items()]
+            other._options["tags"] = kept + added
         if delay is not None and at is not None:
             raise Refused("delay= and at= cannot be used together")
         if delay is not None:
@@ -284,7 +356,8 @@ class Socket(Sockets, Generic[P, R]):
         request, data = self._fields(), []
         for element in elements:
             self._check([element], {})
-            data.append(_encoding.encode([element], "an argument", request, edition=self._edition))
+            arguments = _tables.protect(self.name, [element], {}, self._enqueue_timeout)[0] if "pandas" in sys.modules else [element]
+            data.append(_encoding.encode(arguments, "an argument", request, edition=self._edition))
             if _encoding.UPLOADS in request:
                 return [self._typed(_dispatch.submit(*self._request([element], {}), force=True)) for element in elements]
         return [self._typed(result) for result in _dispatch.submit_all(request, data)]
@@ -298,6 +371,7 @@ class Socket(Sockets, Generic[P, R]):
         return Tree(with_expressions(self._step(a, k)), self._enqueue_timeout)
 
     def _refuse_as_part(self) -> None:
+        self._refuse_transaction()
         if "key" in self._options:
             raise Refused("a workflow step cannot have its own idempotency key; pass the key when you send the workflow: tree.run(key=…) or tree.submit(key=…)")
         if self._options.get("tags"):
@@ -369,6 +443,9 @@ class MethodSocket(Socket):  # type: ignore[type-arg]
 
     def _request(self, a: Sequence[Any], k: Mapping[str, Any]) -> tuple[dict[str, Any], str | None]:
         return super()._request((self._actor_id, *a), k)
+
+    def _row(self, a: Sequence[Any], k: Mapping[str, Any]) -> dict[str, str]:
+        return super()._row((self._actor_id, *a), k)
 
     def _submit_all(self, elements: list[Any]) -> list[Result[Any]]:
         return [self._typed(_dispatch.submit(*self._request([element], {}), force=True)) for element in elements]

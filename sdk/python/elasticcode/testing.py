@@ -14,6 +14,8 @@ forward only when the test waits for a result or calls `advance()`.
 
 The pytest marker `flow_faults` repeats a test with crashes and other faults. In such a test, retry policies apply.
 
+`testing.replay` runs a call that `flowcli reproduce --save` has recorded.
+
 To test real time limits, limits per key, reruns or logs, use a real node: `with testing.node("files"):`.
 """
 
@@ -26,11 +28,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any, Callable
 
-from ._testing import _attempts, _check, _faults, _project, _turns, _workflows
+from ._testing import _answers, _attempts, _check, _faults, _project, _schedules, _signature, _turns, _workflows
 from ._testing._failures import Stalled
 from ._testing._local_calls import Scheduler, kind_of
 from ._testing._node import Node, node
 from ._testing._payloads import Refusal, answer_of, arguments_of
+from ._testing._recordings import replay
 from ._testing._records import Document, LocalCall
 from ._testing._sockets import Functions, Method, by_socket, is_durable, settings_by_socket
 from ._transport import _client, _encoding
@@ -38,7 +41,7 @@ from ._values._time import milliseconds
 from .actors import Actor
 from .errors import Refused, RemoteError
 
-__all__ = ["Local", "Node", "Refusal", "Stalled", "local", "node"]
+__all__ = ["Local", "Node", "Refusal", "Stalled", "local", "node", "replay"]
 
 Refusal.__module__ = __name__  # its public name, which pickles and help() use
 
@@ -54,6 +57,7 @@ class Local(_client.Here):
         self.edition = _project.edition(each.function if isinstance(each, Method) else each for each in functions.values())
         self._keyed: dict[str, dict[str, tuple[list[Any], LocalCall]]] = {}  # requests and their calls, by key and socket
         self._turns: dict[str, threading.RLock] = {}  # serializes threads that send the same key
+        self._schedules = _schedules.StoredSchedules()
         self._scheduler = Scheduler(functions, events, _run, plan, settings or {})
 
     def advance(self, time: float | str | timedelta) -> None:
@@ -72,18 +76,27 @@ class Local(_client.Here):
         self._scheduler.catch_up(retries=True)
         return list(self._scheduler.dead_letters)
 
+    def _tables(self, socket: str) -> Mapping[str, int]:
+        """Returns the parameters that a function converts to DataFrames."""
+        return _signature.tables(self.functions.get(socket)) if self.edition == 1 else {}
+
     def ask(self, method: str, request: Mapping[str, Any], wait: float = 0.0, patience: float = 0.0, parent: str = "") -> dict[str, Any]:
         """Answers the requests of a `Result`."""
         scheduler = self._scheduler
+        if method in _schedules.METHODS:
+            return self._schedules.ask(method, request)
         if method == "Tasks/FindCalls":
             keyed = self._keyed.get(request["key"], {}).values()
             return {"calls": [{"id": found.id, "name": found.socket or None, "isWorkflow": not found.socket} for _, found in keyed]}
+        if method == "Workflows/AnswerSocket":
+            with scheduler.answering():
+                _answers.answer_socket(scheduler, request["socket"], request["tags"], request["event"], _answer_in(request))
+            return {}
         call = scheduler.calls.get(request.get("id", ""))
         if call is None:
             return super().ask(method, request)
         if method == "Generators/Items":
-            scheduler.wait(call)
-            return {"items": call.items[request["offset"] :], "ended": True}
+            return scheduler.items(call, request["offset"])
         if method == "Tasks/GetCall":
             scheduler.catch_up()  # or a test that polls would never end
         elif method in ("Tasks/Result", _client.NEXT_TIMER):
@@ -92,7 +105,16 @@ class Local(_client.Here):
             if scheduler.cancel(call, request["reason"], request.get("force", False)):
                 return {**_info(call), "events": [{"name": "ignored"}]}
         elif method == "Workflows/Answer" and not _is_plain(call):
-            scheduler.answer(call, request["event"], answer_of(Refusal(request["reason"]) if "refuse" in request else json.loads(request["data"])))
+            with scheduler.answering():
+                scheduler.accept(call, request["event"], _answer_in(request))
+        elif method == "Workflows/Ask":
+            with scheduler.answering():
+                ask = _answers.new_ask(scheduler, None)
+                _answers.deliver_ask(scheduler, call, request["event"], _answer_in(request), ask)
+            return _info(ask)
+        elif method == "Workflows/GetQuestion" and not _is_plain(call):
+            scheduler.catch_up()
+            return {"value": _answers.question(call, request["event"])}
         else:
             return super().ask(method, request)
         return _info(call)
@@ -123,7 +145,9 @@ class Local(_client.Here):
 
 
 def _run(scheduler: Scheduler, call: LocalCall) -> None:
-    if is_durable(call.function):
+    if call.step_name:
+        _attempts.run_step(scheduler, call)
+    elif is_durable(call.function):
         _turns.run_turn(scheduler, call)
     elif isinstance(call.function, Method):
         _attempts.run_method(scheduler, call)
@@ -131,6 +155,10 @@ def _run(scheduler: Scheduler, call: LocalCall) -> None:
         _attempts.run_function(scheduler, call)
     if call.document is not None and call.outcome is None:
         _workflows.resume(scheduler, call)
+
+
+def _answer_in(request: Mapping[str, Any]) -> dict[str, Any]:
+    return answer_of(Refusal(request["reason"]) if "refuse" in request else json.loads(request["data"]))
 
 
 def _is_plain(call: LocalCall) -> bool:

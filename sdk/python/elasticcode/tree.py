@@ -13,11 +13,12 @@ import sys
 import warnings
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 
 from . import _hints
 from ._calls import _children, _dispatch, _input
 from ._durable import _scope
+from ._results import _answers
 from ._transport import _client, _editions, _encoding
 from ._values import _time
 from .errors import Refused, remote_error
@@ -25,8 +26,6 @@ from .result import Result
 
 if TYPE_CHECKING:
     from ._durable._replay import Execution
-
-_MAX_EVENT_NAME = 80  # bytes, as messages.MaxName
 
 R = TypeVar("R")
 Part = Any  # a Tree or a Socket
@@ -260,8 +259,9 @@ class Tree(Generic[R]):
 class Wait(Tree[Any]):
     """The value of `sleep()` and `event()`. It is a workflow part, and a durable function can await it."""
 
-    def __init__(self, document: dict[str, Any]) -> None:
+    def __init__(self, document: dict[str, Any], reply: Callable[[Any], Any] | None = None) -> None:
         super().__init__(document)
+        self._reply = reply
         running = _scope.current.get()
         loop = cast("Execution", running).loop if running is not None and running.durable else None
         # A task of asyncio.gather() that awaits this has no frame of user code.
@@ -279,16 +279,18 @@ class Wait(Tree[Any]):
         if "sleep" in fields:
             return (yield from execution.sleep(_time.seconds(fields["sleep"]), line))
         name, timeout = fields["event"], fields.get("timeout")
-        if not isinstance(name, str) or not 0 < len(name.encode()) <= _MAX_EVENT_NAME:
-            raise Refused(f"an event's name must be a string of 1 to {_MAX_EVENT_NAME} bytes, not {name!r}")
+        _answers.check_event(name)
         if "or_else" in fields or fields.get("gives", "answer") != "answer":
             raise Refused("the arguments or_else= and gives= cannot be used with `await event(…)`; remove them, and catch TimeLimit to handle a timeout")
-        answer = yield from execution.event(name, None if timeout is None else _time.seconds(timeout), line)
+        details = {key: fields[key] for key in ("question", "replies") if key in fields}
+        answer = yield from execution.event(name, None if timeout is None else _time.seconds(timeout), line, **details)
         if answer is None:
             raise remote_error({"type": "timeout", "message": f"event {name} was not answered within {timeout}{'' if isinstance(timeout, str) else 's'}"})
         if "error" in answer:
             raise remote_error(answer["error"])
-        return answer.get("value")
+        if self._reply is None:
+            return answer.get("value")
+        return (yield from execution.replies.handle(answer, self._reply).__await__())
 
 
 def _options(name: str, timeout: float | str | None, or_else: Part | None, on_error: Part | None) -> dict[str, Any]:
@@ -397,7 +399,9 @@ def sleep(time: float | str | timedelta) -> Wait:
 
 
 @_hints.advises({})
-def event(name: str, *, gives: str | None = None, timeout: float | str | None = None, or_else: Part | None = None) -> Wait:
+def event(
+    name: str, *, gives: str | None = None, timeout: float | str | None = None, or_else: Part | None = None, question: Any = None, reply: Callable[[Any], Any] | None = None
+) -> Wait:
     """Returns a workflow part that waits until `Result.answer()` is called for `name`. `Result.refuse()` fails the
     part.
 
@@ -405,11 +409,27 @@ def event(name: str, *, gives: str | None = None, timeout: float | str | None = 
 
     In a durable function, `await event(…)` returns the answer. It raises `TimeLimit` after the timeout. If the event is
     refused, it raises a `RemoteError` whose `type` is `refused`.
+
+    Only a durable function can pass the remaining arguments. `question` is a value of up to 256 KiB that
+    `Result.question()` and the approval dialog show. `reply` is a function, which may be `async`, that receives the
+    answer. Both `await event(…)` and the caller of `Result.ask()` get its return value or its exception.
     """
     fields: dict[str, Any] = {"event": name, **_options("", timeout, or_else, None)}
     if gives is not None:
         fields["gives"] = gives
-    return Wait(fields)
+    if question is not None or reply is not None:
+        running = _scope.current.get()
+        if running is None or not running.durable:
+            raise Refused("question= and reply= work only in a @durable function; in a workflow, an event shows its input and cannot reply")
+        if not hasattr(running, "replies"):
+            raise Refused("upgrade required: this node does not support question= and reply=")
+    if question is not None:
+        fields["question"] = _answers.encode(question, "the question", _answers.MAX_QUESTION)
+    if reply is not None:
+        if not callable(reply):
+            raise Refused(f"reply= must be a function that takes the answer, not {reply!r}")
+        fields["replies"] = True
+    return Wait(fields, reply)
 
 
 @_hints.advises({})

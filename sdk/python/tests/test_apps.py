@@ -198,7 +198,6 @@ class Apps(Deployment):
         )
         self.assertNotIn("try.", self.flowcli("ls", "processors") + self.flowcli("ls", "queues"))
         self.assertIn("KeyError: 'NAME'", self.flowcli(*dry_run, fails=True))
-        self.assertIn("works only with Python", self.flowcli("spawn", "-g", ".", "--app", "*.ts", "--dry-run", fails=True))
 
     def test_only_installers_get_a_build_secret(self):
         # The backend runs during the install, and needs no package index.

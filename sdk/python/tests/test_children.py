@@ -25,9 +25,9 @@ def echo(value, suffix=""):
     return value + suffix
 
 def flaky():
-    if this_call().attempt < 3:
+    if this_call().retries < 2:
         raise ConnectionError
-    return this_call().attempt
+    return this_call().retries + 1
 
 def ask(id):
     return Actor("family.Account", id).balance()

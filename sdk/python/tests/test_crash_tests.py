@@ -260,6 +260,43 @@ class Faults(unittest.TestCase):
 
         self.assertEqual(self.outcomes(test), {7})
 
+    def test_a_fault_exits_every_with_block_that_was_entered(self):
+        class Transaction:
+            def __init__(self):
+                self.depth = 0
+
+            def begin(self):
+                self.depth += 1
+
+            def __exit__(self, *_):
+                self.depth -= 1
+
+            __enter__ = begin
+
+            async def __aenter__(self):
+                self.begin()
+
+            async def __aexit__(self, *_):
+                self.__exit__()
+
+        def test():
+            transaction = Transaction()
+
+            def write():
+                with transaction:
+                    len("work")
+
+            async def write_async():
+                async with transaction:
+                    len("work")
+
+            with testing.local({"write": write, "write_async": write_async}):
+                Socket("write").submit().exception()
+                Socket("write_async").submit().exception()
+            self.assertEqual(transaction.depth, 0)
+
+        self.assertEqual(search(test, "error", runs=50), _search.Verdict())
+
     def test_a_function_can_block_on_other_calls(self):
         def test():
             with local(Counter, f=lambda n: Socket("g")(n) + Actor(Counter, 1).get(), g=lambda n: Socket("h").map([n]).run()[0], h=lambda n: n):

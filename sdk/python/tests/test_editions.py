@@ -27,7 +27,7 @@ class Editions(unittest.TestCase):
 
     def expire(self):
         known = _editions._cache[self.network]
-        known.update({name: (edition, 0.0) for name, (edition, _) in known.items()})
+        known.update({name: answer._replace(expiry=0.0) for name, answer in known.items()})
 
     def test_values_on_which_the_editions_agree_need_no_request(self):
         self.assertEqual(self.data(names, date(2026, 3, 1)), '["2026-03-01"]')

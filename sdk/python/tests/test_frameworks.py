@@ -1,4 +1,4 @@
-"""Runs the code and commands of the Django and FastAPI guides. `make frameworks` installs what they need."""
+"""Runs the code and commands of the Django and FastAPI guides, and the tests of examples/shop. `make frameworks` installs what they need."""
 
 import glob
 import importlib.metadata
@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -32,11 +33,16 @@ class Order(models.Model):
     invoice = models.TextField()
 """
 
+FIRST_MIGRATION = """from django.db import migrations, models
+class Migration(migrations.Migration):
+    operations = [migrations.CreateModel("Order", [("id", models.AutoField(primary_key=True)), ("invoice", models.TextField())])]
+"""
+
 DJANGO_REQUEST = """import django
 django.setup()
 from django.core.management import call_command
 from orders import views
-call_command("migrate", run_syncdb=True, verbosity=0)
+call_command("migrate", verbosity=0)
 print(views.create(None).content.decode())
 """
 
@@ -59,11 +65,14 @@ def pinned(*packages):
 @needs("django", "fastapi")
 class Guides(Deployment):
     def follow(self, guide, files):
-        """Commits a guide's files with the given ones, and runs its command."""
+        """Commits a guide's files with the given ones, and runs its commands. Returns what the first one prints."""
         text = (ROOT / "docs/guides" / guide).read_text("utf-8")
         self.commit({**files, **dict(re.findall(r"```(?:python|toml)\n# (\S+)\n(.*?)```", text, re.S))})
-        (command,) = re.findall(r"```sh\nflowcli (.*)\n", text)
-        return self.flowcli(*shlex.split(command)).split()
+        first, *others = re.findall(r"^flowcli (?!add secret)(.*)", text, re.M)
+        sockets = self.flowcli(*shlex.split(first)).split()
+        for command in others:
+            self.flowcli(*shlex.split(command))
+        return sockets
 
     def serve(self, program, **variables):
         """Runs a program instead of the web server."""
@@ -95,13 +104,26 @@ class Guides(Deployment):
     def test_django(self):
         host, restart = self.postgres()
         files = {"shop/settings.py": SETTINGS, "orders/__init__.py": "", "orders/models.py": MODELS, ".env": f"SQL_HOST={host}\n"}
+        files.update({"orders/migrations/__init__.py": "", "orders/migrations/0001_initial.py": FIRST_MIGRATION})
+        Path(host, "dsn").write_text(f"host={host} user=shop dbname=postgres")
+        self.flowcli("add", "secret", "SHOP_DSN", "--file", f"{host}/dsn")
         sockets = self.follow("django.md", {**files, "requirements.txt": pinned("django", "psycopg", "psycopg-binary")})
         self.assertEqual(sockets, ["orders.tasks.invoice"])
         self.assertEqual(self.serve(DJANGO_REQUEST, DJANGO_SETTINGS_MODULE="shop.settings", SQL_HOST=host), '{"id": 1}')
-        (call,) = self.json("ls", "calls", "--socket", "orders.tasks.invoice")["calls"]
+        until = time.monotonic() + 120
+        while not (calls := self.json("ls", "calls", "--socket", "orders.tasks.invoice").get("calls")):
+            self.assertLess(time.monotonic(), until, self.flowcli("explain", "source", "outbox"))
+        (call,) = calls
         self.assertIn("invoice-1.pdf", self.flowcli("task", "result", call["id"]))
         restart()  # the worker keeps its connection, and the task has no retries
         self.assertEqual(Socket("orders.tasks.invoice")(1), "invoice-1.pdf")
+
+    @unittest.skipUnless(INITDB, "SKIPPED: PostgreSQL is not installed")
+    def test_the_shop_example(self):
+        host, _ = self.postgres()
+        env = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python"), "SHOP_DSN": f"host={host} user=shop dbname=postgres"}
+        for command in ("manage.py makemigrations --check --dry-run", "-m pytest -q -p no:cacheprovider -p elasticcode._pytest"):
+            subprocess.run([sys.executable, "-B", *command.split()], cwd=ROOT / "examples/shop", env=env, check=True)
 
     def test_fastapi(self):
         self.assertEqual(self.follow("fastapi.md", {"reports/__init__.py": "", "requirements.txt": pinned("pydantic")}), ["reports.tasks.summarize"])

@@ -14,8 +14,9 @@ RUNNER = PACKAGE.parents[2] / "internal/worker/python/flow_runner"
 ORDER = """
     _values _settings_table _settings _durable errors _decoding _hints _lifecycle _transport _background _results result _calls tree socket call _functions
     actors network _objects decorators _testing testing _pytest __init__ _celery _celery_app celery
+    _agents _pydantic_ai pydantic_ai _openai_agents openai_agents
 """.split()
-NEED_OTHER_PACKAGES = ("_pytest", "_celery", "_celery_app", "celery")
+NEED_OTHER_PACKAGES = ("_pytest", "_celery", "_celery_app", "celery", "_pydantic_ai", "pydantic_ai", "_openai_agents", "openai_agents")
 
 
 def relative_imports(node, package):

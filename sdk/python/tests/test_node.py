@@ -503,7 +503,7 @@ os._exit(9)"""
 
     def calls_of(self, socket):
         """Waits for the calls that a plug creates shortly after its source's result."""
-        until, sent = time.monotonic() + 20, None
+        until, sent = time.monotonic() + 120, None
         while not sent and time.monotonic() < until:
             sent = self.network.ask("Tasks/ListCalls", {"socket": socket}).get("calls")
         return sent or []

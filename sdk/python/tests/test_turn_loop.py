@@ -1,6 +1,7 @@
 """Tests the event loop of durable functions on its own."""
 
 import asyncio
+import contextvars
 import gc
 import sys
 import unittest
@@ -31,3 +32,27 @@ class Discard(unittest.TestCase):
         self.addCleanup(gc.enable)
         with self.assertWarnsRegex(RuntimeWarning, "compensate' was never awaited"):
             loop.discard()
+
+    def test_inner_coroutines_clean_up_completely_in_their_own_context(self):
+        variable, cleaned = contextvars.ContextVar("variable"), []
+
+        async def library():
+            token = variable.set(1)
+            try:
+                await asyncio.sleep(1)
+            finally:
+                try:
+                    await asyncio.sleep(0)
+                finally:
+                    variable.reset(token)
+                    cleaned.append(True)
+
+        async def function():
+            await inner
+
+        loop, inner = TurnLoop(0, __file__, VERSION), library()  # this reference stands for a cycle
+        with loop:
+            loop.create_task(function())
+            loop.settle()
+        loop.discard()
+        self.assertEqual(cleaned, [True])

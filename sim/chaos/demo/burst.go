@@ -17,8 +17,7 @@ import (
 const (
 	burstCalls  = 1000
 	callers     = 64
-	killAfter   = 250 // calls done
-	killBefore  = 800
+	killAfter   = burstCalls / 2 // completed calls
 	burstSocket = "pyfi.processors.sample.do_something"
 )
 
@@ -55,7 +54,6 @@ func runBurst(ctx context.Context, network *chaos.Network) (*burst, error) {
 	var next, done atomic.Int64
 	var once sync.Once
 	var killedAt int64
-	var killer sync.WaitGroup
 	errs := make(chan error, callers)
 	var wait sync.WaitGroup
 	for caller := range callers {
@@ -64,23 +62,18 @@ func runBurst(ctx context.Context, network *chaos.Network) (*burst, error) {
 				if done.Add(1) < killAfter {
 					return
 				}
-				once.Do(func() {
-					killer.Go(func() { victim.Kill(); killedAt = done.Load() })
-				})
+				// Other callers block here until the node is dead, so the burst cannot finish first.
+				once.Do(func() { victim.Kill(); killedAt = done.Load() })
 			})
 		})
 	}
 	wait.Wait()
-	killer.Wait()
 	for range callers {
 		if err := <-errs; err != nil {
 			return nil, err
 		}
 	}
 	say("SIGKILL to %s, which %s, when %d calls were done", victim.Name, why, killedAt)
-	if killedAt < 200 || killedAt > killBefore {
-		return nil, fmt.Errorf("the node was killed after %d calls, want 200 to 800: too late to demonstrate failover", killedAt)
-	}
 	slowest := slices.MaxFunc(b.answers, func(x, y answer) int { return int(x.took - y.took) })
 	say("all %d calls were answered; no caller saw an error; the slowest waited %.1f s", burstCalls, slowest.took.Seconds())
 	return b, nil

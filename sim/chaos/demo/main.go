@@ -17,7 +17,8 @@ import (
 	"github.com/elasticcode/flow/sim/chaos"
 )
 
-const limit = 85 * time.Second
+// limit only stops a demo that hangs.
+const limit = 10 * time.Minute
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -92,9 +93,7 @@ func startNodes(ctx context.Context, bin, dir string) (*chaos.Network, error) {
 		network.Close()
 		return nil, err
 	}
-	ready, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
-	if err := network.WaitReady(ready, 1); err != nil {
+	if err := network.WaitReady(ctx, 1); err != nil {
 		network.Close()
 		return nil, err
 	}

@@ -62,7 +62,7 @@ func TestImageHoldsWhatWasSyncedAndNothingElse(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for limit := time.Now().Add(20 * time.Second); ; {
+		for limit := time.Now().Add(3 * time.Minute); ; {
 			if _, err := os.Stat(filepath.Join(dir, "end")); err == nil {
 				break
 			}

@@ -74,7 +74,7 @@ func answer(c net.Conn, limit time.Duration) error {
 }
 
 const (
-	soon   = 20 * time.Second
+	soon   = 3 * time.Minute
 	silent = 300 * time.Millisecond
 )
 
@@ -122,12 +122,19 @@ func TestStreamsMeetTheFirewall(t *testing.T) {
 	}
 	w.Clear()
 	refused := make(chan int)
-	go func() { refused <- w.Reset(0, 1) }()
+	go func() {
+		n := 0
+		// On a busy machine, a reset can pass before the test sends anything.
+		for limit := time.Now().Add(soon); n == 0 && time.Now().Before(limit); {
+			n = w.Reset(0, 1)
+		}
+		refused <- n
+	}()
 	broken := false
 	for n := 0; ; {
 		select {
 		case n = <-refused:
-			if !broken || n == 0 {
+			if broken = broken || ask(c, silent) != nil; !broken || n == 0 {
 				t.Errorf("%d packets were refused, the stream is broken: %v", n, broken)
 			}
 			return

@@ -78,7 +78,7 @@ func ask(t *testing.T, c net.Conn, limit time.Duration) (time.Duration, error) {
 func TestStreamsAreCutAndGoOn(t *testing.T) {
 	m, port := pair(t)
 	c := dial(t, port)
-	if _, err := ask(t, c, 5*time.Second); err != nil {
+	if _, err := ask(t, c, time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	for _, cut := range []way{{0, 1}, {1, 0}} {
@@ -87,7 +87,7 @@ func TestStreamsAreCutAndGoOn(t *testing.T) {
 			t.Errorf("with %v cut, the answer comes", cut)
 		}
 		m.Clear()
-		_ = c.SetReadDeadline(time.Now().Add(5 * time.Second))
+		_ = c.SetReadDeadline(time.Now().Add(time.Minute))
 		if _, err := c.Read(make([]byte, 6)); err != nil {
 			t.Errorf("after %v was cut: %v", cut, err)
 		}
@@ -99,7 +99,7 @@ func TestStreamsAreDelayedEachWay(t *testing.T) {
 	c := dial(t, port)
 	m.Set(0, 1, Rule{Delay: 30 * time.Millisecond})
 	m.Set(1, 0, Rule{Delay: 40 * time.Millisecond})
-	if took, err := ask(t, c, 5*time.Second); err != nil || took < 70*time.Millisecond {
+	if took, err := ask(t, c, time.Minute); err != nil || took < 70*time.Millisecond {
 		t.Errorf("there and back took %v, %v", took, err)
 	}
 }
@@ -107,16 +107,16 @@ func TestStreamsAreDelayedEachWay(t *testing.T) {
 func TestStreamsAreBroken(t *testing.T) {
 	m, port := pair(t)
 	c := dial(t, port)
-	if _, err := ask(t, c, 5*time.Second); err != nil {
+	if _, err := ask(t, c, time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	if n := m.Reset(1, 0); n != 1 {
 		t.Errorf("%d streams were broken", n)
 	}
-	if _, err := ask(t, c, 5*time.Second); err == nil {
+	if _, err := ask(t, c, time.Minute); err == nil {
 		t.Error("a broken stream answers")
 	}
-	if _, err := ask(t, dial(t, port), 5*time.Second); err != nil {
+	if _, err := ask(t, dial(t, port), time.Minute); err != nil {
 		t.Errorf("a new one: %v", err)
 	}
 }
@@ -132,24 +132,24 @@ func TestPacketsComeFromTheKnownAddress(t *testing.T) {
 		return c
 	}
 	one, other := open("127.0.2.1"), open("127.0.2.2")
-	send := func() (string, error) {
+	send := func(limit time.Duration) (string, error) {
 		to, _ := net.ResolveUDPAddr("udp", address("127.0.3.2", port))
 		if _, err := one.WriteTo([]byte("hello"), to); err != nil {
 			t.Fatal(err)
 		}
-		_ = other.SetReadDeadline(time.Now().Add(200 * time.Millisecond))
+		_ = other.SetReadDeadline(time.Now().Add(limit))
 		_, source, err := other.ReadFrom(make([]byte, 16))
 		return fmt.Sprint(source), err
 	}
-	if source, err := send(); err != nil || source != address("127.0.3.1", port) {
+	if source, err := send(time.Minute); err != nil || source != address("127.0.3.1", port) {
 		t.Errorf("a packet comes from %s, %v", source, err)
 	}
 	m.Set(0, 1, Rule{Cut: true})
-	if source, err := send(); err == nil {
+	if source, err := send(200 * time.Millisecond); err == nil {
 		t.Errorf("a packet comes from %s although the way is cut", source)
 	}
 	m.Set(0, 1, Rule{Delay: 20 * time.Millisecond})
-	if _, err := send(); err != nil {
+	if _, err := send(time.Minute); err != nil {
 		t.Errorf("a packet that is delayed: %v", err)
 	}
 }

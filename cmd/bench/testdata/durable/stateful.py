@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from elasticcode import Socket, actor, durable, event, sleep
+from collections.abc import Iterator
+
+import elasticcode
+from elasticcode import Socket, actor, durable, event, sleep, this_call
 
 step = Socket("stateful.same")
 
@@ -41,3 +44,39 @@ async def many_steps(count: int) -> int:
 async def nap(value: int) -> int:
     await sleep("30d")
     return value
+
+
+@durable
+async def empty_children(count: int) -> None:
+    for _ in range(count):
+        await step.submit(0)
+
+
+@durable
+async def empty_steps(count: int) -> None:
+    for _ in range(count):
+        await elasticcode.step("empty", int)
+
+
+def yielded_items(count: int) -> Iterator[dict[str, int]]:
+    for n in range(count):
+        yield {"n": n}
+
+
+@durable
+async def emitted_items(count: int) -> None:
+    def speak() -> None:
+        call = this_call()
+        for n in range(count):
+            call.emit({"n": n})
+
+    await elasticcode.step("speak", speak)
+
+
+@durable
+async def tool_calls(count: int) -> None:
+    """Imitates an agent. Each model request reads the whole conversation, which grows."""
+    history: list[str] = []
+    for _ in range(count):
+        history.append(await elasticcode.step("model", lambda: str(sum(map(len, history))).ljust(500)))
+        history.append(await elasticcode.step("tool", lambda: history[-1] * 8))

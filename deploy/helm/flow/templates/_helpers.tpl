@@ -110,7 +110,13 @@ securityContext:
   valueFrom: {fieldRef: {fieldPath: metadata.name}}
 - name: FLOW_ADVERTISE
   valueFrom: {fieldRef: {fieldPath: status.podIP}}
+{{- with .Values.joinURL }}
+- {name: FLOW_JOIN, value: {{ quote . }}}
+- name: FLOW_BIND # for the probes and the metrics
+  valueFrom: {fieldRef: {fieldPath: status.podIP}}
+{{- else }}
 - {name: FLOW_JOIN, value: {{ include "flow.join" . | quote }}}
+{{- end }}
 {{- end }}
 
 {{/* The ports and probes of a node. The argument is the scheme of its API port. */}}

@@ -47,7 +47,9 @@ The layout of the servers, as YAML:
 {{- /* A release that the chart cannot see may come from version 0.1.0, which had only perZone. */}}
 {{- $hasNoZoneSets := and $installed.visible (empty (without $installed.names $single)) }}
 {{- $layout := .Values.servers.layout | default (ternary "single" "perZone" $hasNoZoneSets) }}
-{{- if not $zones }}
+{{- if .Values.joinURL }}
+sets: []
+{{- else if not $zones }}
 sets: [{name: {{ quote $single }}, zone: "", replicas: {{ int .Values.servers.replicas }}}]
 {{- else if eq $layout "single" }}
 sets: [{name: {{ quote $single }}, zone: "", replicas: {{ mul (len $zones) (int .Values.servers.replicasPerZone) }}}]

@@ -33,6 +33,9 @@
 {{- end }}
 {{- range $name, $pool := include "flow.pools" . | fromYaml }}
   {{- include "flow.checkLength" (list "volume" (printf "join-%s" $name) 63) }}
+  {{- if and $pool.restricted $.Values.joinURL }}
+    {{- fail (printf "pools.%s.restricted has no effect with joinURL, because this release does not configure the network; run `flowcli update scheduler %s --restricted` instead" $name $name) }}
+  {{- end }}
   {{- if int $pool.maxReplicas }}
     {{- /* KEDA adds the prefix keda-hpa- to this name. */}}
     {{- include "flow.checkLength" (list "ScaledObject" (printf "%s-pool-%s" $.Release.Name $name) 54) }}
@@ -40,6 +43,13 @@
       {{- fail (printf "pools.%s.minReplicas is %d, which is above maxReplicas (%d)" $name (int $pool.minReplicas) (int $pool.maxReplicas)) }}
     {{- end }}
   {{- end }}
+{{- end }}
+
+{{- if and .Values.joinURL (.Values.backup | default dict).to }}
+  {{- fail "backup.to has no effect with joinURL, because this release does not configure the network; set it in the servers' release" }}
+{{- end }}
+{{- if and .Values.joinURL $installed.names }}
+  {{- fail (printf "cannot set joinURL, because this release has the servers %s; install the pools as another release; %s" (join ", " $installed.names) $guide) }}
 {{- end }}
 
 {{- $dropped := list }}

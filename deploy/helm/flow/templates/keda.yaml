@@ -29,11 +29,11 @@ spec:
       metricType: AverageValue
       authenticationRef: {name: {{ $.Release.Name }}}
       metadata:
-        url: "https://{{ include "flow.apiHost" $ }}:7460/flow.v1/demand/{{ $name }}?resource={{ $resource }}"
+        url: "{{ $.Values.joinURL | default (printf "https://%s:7460" (include "flow.apiHost" $)) | trimSuffix "/" }}/flow.v1/demand/{{ $name }}?resource={{ $resource }}"
         valueLocation: {{ quote $resource }}
         targetValue: {{ int64 $capacity | quote }}
         authMode: bearer
-        unsafeSsl: {{ quote $.Values.keda.unsafeSsl }}
+        unsafeSsl: {{ and $.Values.keda.unsafeSsl (not $.Values.joinURL) | quote }}
     {{- end }}
 {{- end }}
 {{- end }}

@@ -24,6 +24,7 @@ spec:
     matchExpressions:
       - {key: app.kubernetes.io/component, operator: In, values: [server, worker]}
   endpoints:
+    {{- if not .Values.joinURL }}
     # The alerts and the dashboard in deploy/ select the job "flow".
     - port: api
       scheme: https
@@ -33,6 +34,7 @@ spec:
         credentials: {name: {{ .Release.Name }}-prometheus, key: token}
       relabelings:
         - {action: replace, targetLabel: job, replacement: flow}
+    {{- end }}
     # Worker pods get no token. They have their own job, so that removing one raises no alert.
     - port: metrics
       interval: {{ .Values.serviceMonitor.interval | default "15s" }}

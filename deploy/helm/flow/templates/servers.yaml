@@ -1,3 +1,4 @@
+{{- if not .Values.joinURL }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -52,4 +53,5 @@ spec:
         {{- end }}
         resources:
           requests: {storage: {{ quote $.Values.servers.storage }}}
+{{- end }}
 {{- end }}

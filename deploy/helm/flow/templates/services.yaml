@@ -1,3 +1,4 @@
+{{- if not .Values.joinURL }}
 # DNS names through which nodes find the servers. They are published before the pods are ready,
 # because no server becomes ready without a quorum.
 apiVersion: v1
@@ -30,3 +31,4 @@ spec:
     app.kubernetes.io/component: server
   ports:
     - {name: api, port: 7460, targetPort: api}
+{{- end }}

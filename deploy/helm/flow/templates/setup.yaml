@@ -1,5 +1,6 @@
 {{- define "flow.setup" -}}
 {{- $readers := include "flow.readers" . | splitList " " | compact -}}
+{{- $backup := .Values.backup | default dict -}}
 metadata:
   labels: {{- include "flow.labels" . | nindent 4 }}
     app.kubernetes.io/component: setup
@@ -19,6 +20,12 @@ spec:
           until flow-node token --data /etc/flow/network --user helm --save-authority authority.pem >token; do sleep 2; done
           flowcli login "$FLOW_API" --with-token --authority authority.pem <token
           exists() { flowcli "$1" show "$2" >/dev/null 2>&1; }
+          {{- range $name, $pool := include "flow.pools" . | fromYaml }}
+          {{- if $pool.restricted }}
+          if exists scheduler {{ $name }}; then verb=update; else verb=add; fi
+          flowcli $verb scheduler {{ $name }} --restricted
+          {{- end }}
+          {{- end }}
           for pool in {{ keys .Values.pools | sortAlpha | join " " }}; do
             exists scheduler "$pool" || flowcli add scheduler "$pool"
             # The name includes a hash of the token, so that a replaced token is registered too.
@@ -30,6 +37,7 @@ spec:
           flowcli add privilege -u {{ . }} -n READ_NODE
           exists token "$(cut -d_ -f2 /etc/flow/{{ . }}/token)" || flowcli token add -u {{ . }} --for-ever --from-file /etc/flow/{{ . }}/token >/dev/null
           {{- end }}
+          {{- with include "flow.backupCommands" $backup }}{{ . | nindent 10 }}{{ end }}
           flowcli logout
       volumeMounts:
         - {name: network, mountPath: /etc/flow/network, readOnly: true}
@@ -39,7 +47,13 @@ spec:
         {{- range $readers }}
         - {name: {{ . }}, mountPath: /etc/flow/{{ . }}, readOnly: true}
         {{- end }}
+        {{- if and $backup.to $backup.existingSecret }}
+        - {name: backup, mountPath: /etc/flow/backup, readOnly: true}
+        {{- end }}
   volumes:
+    {{- if and $backup.to $backup.existingSecret }}
+    - {name: backup, secret: {secretName: {{ $backup.existingSecret }}, defaultMode: 0440}}
+    {{- end }}
     - {name: network, secret: {secretName: {{ .Release.Name }}-network, defaultMode: 0440}}
     {{- range $name, $_ := .Values.pools }}
     - {name: join-{{ $name }}, secret: {secretName: {{ $.Release.Name }}-join-{{ $name }}, defaultMode: 0440}}
@@ -47,7 +61,8 @@ spec:
     {{- range $readers }}
     - {name: {{ . }}, secret: {secretName: {{ $.Release.Name }}-{{ . }}, defaultMode: 0440}}
     {{- end }}
-{{- end -}}
+{{- end }}
+{{- if not .Values.joinURL }}
 # Adds the schedulers and registers the tokens. This is not a hook, because "helm install --wait" runs
 # hooks only after the pools are ready, and the pools cannot become ready without their tokens.
 apiVersion: batch/v1
@@ -59,3 +74,4 @@ metadata:
 spec:
   backoffLimit: 20
   template: {{- include "flow.setup" . | nindent 4 }}
+{{- end }}

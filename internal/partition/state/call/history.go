@@ -31,6 +31,8 @@ const (
 	Rejected   = "rejected"   // a request that the function does not wait for was not sent
 	Stalled    = "stalled"
 	Upgraded   = "upgrade"
+
+	Undelivered = "undelivered" // an answer that the call sent, or that was sent to its socket, was rejected
 )
 
 // maxNote bounds what an event says.

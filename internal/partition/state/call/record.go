@@ -227,7 +227,9 @@ func (r *Record) Keyed() bool {
 func (r *Record) Resumes() bool { return r.Kind.Durable() && r.Attempt > 0 }
 
 // Journaled reports whether the call is durable, or is pinned to the code of a durable parent.
-func (r *Record) Journaled() bool { return r.Kind.Durable() || r.Step.GetCommit() != "" }
+func (r *Record) Journaled() bool {
+	return r.Kind.Durable() || r.Kind.IsStep() || r.Step.GetCommit() != ""
+}
 
 // InheritedPin returns the code that a child workflow keeps pinned while it is open, or nil.
 func (r *Record) InheritedPin() *messages.InheritedCode {

@@ -85,5 +85,7 @@ func (r *Record) setBytes(field protowire.Number, text []byte) {
 		r.Arrivals = append(r.Arrivals, text)
 	case 110:
 		r.Tags = append(r.Tags, string(text))
+	case 260:
+		r.SeenState = text
 	}
 }

@@ -260,7 +260,7 @@ func References(view kv.View) (refs []messages.Reference) {
 	for k, value := range scan(view, entries) {
 		refs = append(refs, references(k, value)...)
 	}
-	return refs
+	return append(refs, questionValuesIn(view, []byte(questions), kv.PrefixEnd([]byte(questions)))...)
 }
 
 // ReferencesOf returns the large values and blobs in a call's journal.
@@ -268,7 +268,7 @@ func ReferencesOf(view kv.View, seq uint64) (refs []messages.Reference) {
 	for k, value := range view.Scan(key(entries, seq), key(entries, seq+1)) {
 		refs = append(refs, references(k, value)...)
 	}
-	return refs
+	return append(refs, questionValuesIn(view, key(questions, seq), key(questions, seq+1))...)
 }
 
 // Rounds yields the call and the round of every entry. It is for invariant checks.

@@ -52,6 +52,8 @@ type Head struct {
 	Stopping bool // the call was forced to end, and some open children are not cancelled yet
 	Dropping bool // retention has deleted part of the journal
 
+	StalledSteps bool // open steps may be held because their closures could not be rebuilt
+
 	RerunOf, Again messages.CallID
 }
 
@@ -118,6 +120,9 @@ func (h *Head) flags() [7]*bool {
 // hasAwaitedChildren is the stored flag of a head that contains Round.AwaitedChildren.
 const hasAwaitedChildren = 1 << 7
 
+// hasStalledSteps is the stored flag for Head.StalledSteps.
+const hasStalledSteps = 1 << 8
+
 // counters lists the 32-bit numbers in their stored order.
 func (h *Head) counters() [14]*uint32 {
 	return [...]*uint32{&h.Number, &h.Version, &h.Turns, &h.Requests, &h.Inputs, &h.Delivered, &h.Open, &h.Awaits,
@@ -134,6 +139,9 @@ func (h *Head) Save(tx kv.Tx) {
 	}
 	if len(h.AwaitedChildren) > 0 {
 		flags |= hasAwaitedChildren
+	}
+	if h.StalledSteps {
+		flags |= hasStalledSteps
 	}
 	b := binary.AppendUvarint(make([]byte, 0, 128), flags)
 	for _, n := range h.counters() {
@@ -182,6 +190,7 @@ func readHead(seq uint64, value []byte) *Head {
 	for i, on := range h.flags() {
 		*on = flags&(1<<i) != 0
 	}
+	h.StalledSteps = flags&hasStalledSteps != 0
 	for _, n := range h.counters() {
 		*n = uint32(r.Uint())
 	}

@@ -18,14 +18,17 @@ func (h *Head) Waits(view kv.View) []*messages.Awaited {
 	return decode(value[4:], new(messages.Changes)).Awaits
 }
 
-// SetWaits replaces the waits that have no answer.
-func (h *Head) SetWaits(tx kv.Tx, waits []*messages.Awaited) {
+// SetWaits replaces the waits that have no answer. It returns the large values of the previous
+// questions. The caller counts those of the new ones.
+func (h *Head) SetWaits(tx kv.Tx, waits []*messages.Awaited) (dropped []messages.Reference) {
+	waits, dropped = h.setQuestions(tx, waits)
 	if len(waits) > 0 {
 		tx.Set(key(awaits, h.Seq), encode(binary.BigEndian.AppendUint32(nil, h.Socket), &messages.Changes{Awaits: waits}))
 	} else if h.Awaits > 0 {
 		tx.Delete(key(awaits, h.Seq))
 	}
 	h.Awaits = uint32(len(waits))
+	return dropped
 }
 
 // Awaiting returns the positions of the calls that wait for an event, in order. sockets selects

@@ -3,7 +3,7 @@
 // A series is the history of one socket, or of all function calls in a partition. It consists of
 // rows, each for one interval. The row of the latest minute is open, and is stored in a record that
 // calls rewrite anyway. Closed rows have keys of their own, and are merged into longer intervals as
-// they age. Every completed call is in exactly one row of its socket's series.
+// they age. Every completed call, except a draft, is in exactly one row of its socket's series.
 package metric
 
 import (

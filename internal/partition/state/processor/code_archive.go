@@ -25,7 +25,7 @@ func archiveKey(id string, until uint64) []byte {
 // archive stores a version that served from an index, unless no index maps to it.
 func archive(tx kv.Tx, id string, c *messages.FormerCode, since uint64) {
 	if since < c.Until {
-		putCode(tx, archiveKey(id, c.Until), &messages.FormerCode{Since: since, Until: c.Until, Code: c.Code})
+		putCode(tx, archiveKey(id, c.Until), &messages.FormerCode{Since: since, Until: c.Until, Code: c.Code, Canary: c.Canary})
 	}
 }
 
@@ -44,13 +44,13 @@ func archivedAfter(view kv.View, id string, index uint64) iter.Seq[*messages.For
 	}
 }
 
-// archivedAt returns the archived code that was serving at an index, or nil.
-func archivedAt(view kv.View, id string, index uint64) *messages.Code {
+// archivedAt returns the archived version that was serving at an index, or nil.
+func archivedAt(view kv.View, id string, index uint64) *messages.FormerCode {
 	for c := range archivedAfter(view, id, index) {
 		if index < c.Since {
 			return nil
 		}
-		return c.Code
+		return c
 	}
 	return nil
 }
@@ -101,8 +101,8 @@ func Retain(tx kv.Tx, c *messages.RetainCode) {
 // PinnedCode returns the code that workflows needed at the latest Retain.
 func PinnedCode(view kv.View, id string) (codes []*messages.Code) {
 	for _, until := range formerOf(view, id).Pinned {
-		if code, forgotten := CodeAt(view, id, until-1); code != nil && !forgotten {
-			codes = append(codes, code)
+		if version, forgotten := VersionAt(view, id, until-1); version != nil && !forgotten {
+			codes = append(codes, codesOf(version)...)
 		}
 	}
 	return codes

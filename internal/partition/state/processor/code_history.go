@@ -1,6 +1,8 @@
 package processor
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
@@ -20,10 +22,11 @@ const MaxFormer = 50
 
 // Replaced retains the code that a new configuration replaces. Workflows pinned to an earlier model
 // index continue to use it. So do workflows that have already run it, because a workflow can reach
-// its partition before the configuration that it was pinned to.
-func (p *Processor) Replaced(tx kv.Tx, level uint32, by *messages.ConfigureProcessor) {
+// its partition before the configuration that it was pinned to. A change of the canary's route
+// counts as a new version, so that a workflow stays on one side of it.
+func (p *Processor) Replaced(tx kv.Tx, level uint32, now int64, by *messages.ConfigureProcessor) {
 	old := p.Config.GetCode()
-	if old == nil || by.GetCode() == nil || p.Config.Commit == by.Commit {
+	if old == nil || by.GetCode() == nil || p.Config.Commit == by.Commit && proto.Equal(p.Config.Canary, by.Canary) {
 		return
 	}
 	until := max(by.Since, p.Pinned+1)
@@ -31,7 +34,10 @@ func (p *Processor) Replaced(tx kv.Tx, level uint32, by *messages.ConfigureProce
 		until = by.Since
 	}
 	kept := formerOf(tx, p.ID)
-	kept.Codes = append(kept.Codes, &messages.FormerCode{Until: until, Code: old})
+	if level < messages.LevelRecordings {
+		now = 0
+	}
+	kept.Codes = append(kept.Codes, &messages.FormerCode{Until: until, Code: old, Replaced: now, Canary: p.Config.Canary})
 	if more := len(kept.Codes) - MaxFormer; more > 0 {
 		for _, c := range kept.Codes[:more] {
 			if level >= messages.LevelCountedPins {
@@ -55,18 +61,24 @@ func putCode(tx kv.Tx, key []byte, m proto.Message) {
 // CodeAt returns the code that was serving at an index of the model's log, or nil for the current
 // code. forgotten reports that the code is no longer stored.
 func CodeAt(view kv.View, id string, pinned uint64) (code *messages.Code, forgotten bool) {
+	version, forgotten := VersionAt(view, id, pinned)
+	return version.GetCode(), forgotten
+}
+
+// VersionAt is like CodeAt, and includes the canary of that time.
+func VersionAt(view kv.View, id string, pinned uint64) (version *messages.FormerCode, forgotten bool) {
 	if pinned == 0 {
 		return nil, false
 	}
 	kept := formerOf(view, id)
 	if pinned < kept.Forgotten {
-		if code := archivedAt(view, id, pinned); code != nil {
-			return code, false
+		if version := archivedAt(view, id, pinned); version != nil {
+			return version, false
 		}
 	}
 	for _, c := range kept.Codes {
 		if pinned < c.Until {
-			return c.Code, pinned < kept.Forgotten
+			return c, pinned < kept.Forgotten
 		}
 	}
 	return nil, false
@@ -74,20 +86,41 @@ func CodeAt(view kv.View, id string, pinned uint64) (code *messages.Code, forgot
 
 // FormerCode returns replaced code by its commit, or nil if it is no longer stored.
 func FormerCode(view kv.View, id, commit string) *messages.Code {
-	for _, c := range versions(view, id) {
-		if c.Code.Commit == commit {
-			return c.Code
+	for _, code := range codesOf(versions(view, id)...) {
+		if code.Commit == commit {
+			return code
 		}
 	}
 	return nil
 }
 
+// ServingSince returns when a processor's code last changed, or 0 if that is not stored.
+func ServingSince(view kv.View, id string) int64 {
+	serving := Load(view, id, nil).Config.GetCommit()
+	for _, c := range slices.Backward(formerOf(view, id).Codes) {
+		if c.Code.Commit != serving { // otherwise only a canary changed
+			return c.Replaced
+		}
+	}
+	return 0
+}
+
 // FormerCommits returns the commits of the replaced code that is still stored.
 func FormerCommits(view kv.View, id string) (commits []string) {
-	for _, c := range versions(view, id) {
-		commits = append(commits, c.Code.Commit)
+	for _, code := range codesOf(versions(view, id)...) {
+		commits = append(commits, code.Commit)
 	}
 	return commits
+}
+
+// codesOf returns the code of versions and of their canaries.
+func codesOf(versions ...*messages.FormerCode) (codes []*messages.Code) {
+	for _, c := range versions {
+		if codes = append(codes, c.Code); c.Canary != nil {
+			codes = append(codes, c.Canary.Code)
+		}
+	}
+	return codes
 }
 
 func formerOf(view kv.View, id string) *messages.FormerCodes {

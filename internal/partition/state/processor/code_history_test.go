@@ -17,7 +17,7 @@ func TestFormerCodeIsFoundByModelIndex(t *testing.T) {
 	serve := func(n uint64) { // version n serves from index 10n
 		code := &messages.Code{Commit: fmt.Sprint("c", n)}
 		c := &messages.ConfigureProcessor{Processor: "P", Commit: code.Commit, Code: code, Since: 10 * n}
-		p.Replaced(tx, messages.LevelCountedPins-1, c)
+		p.Replaced(tx, messages.LevelCountedPins-1, 0, c)
 		p.Config = c
 	}
 	for n := range uint64(replaced + 1) {

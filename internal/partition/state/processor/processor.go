@@ -131,6 +131,7 @@ func (p *Processor) Delete(tx kv.Tx) {
 	tx.Delete(append([]byte(configs), p.ID...))
 	tx.Delete(append([]byte(states), p.ID...))
 	tx.Delete(append([]byte(former), p.ID...))
+	DropCounts(tx, p.ID)
 	for _, until := range archivedEnds(tx, p.ID) {
 		tx.Delete(archiveKey(p.ID, until))
 	}

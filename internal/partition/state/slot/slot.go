@@ -177,3 +177,17 @@ func All(view kv.View, session string) (all []*Slot) {
 	}
 	return all
 }
+
+// OfNode returns the slots of all of a node's sessions.
+func OfNode(view kv.View, node messages.NodeID) (all []*Slot) {
+	const maxBootDigits = 20
+	for digits := 1; digits <= maxBootDigits; digits++ { // a key starts with the length of its session
+		from := append(append([]byte(slots), byte(len(node)+1+digits)), node+"/"...)
+		for k, v := range view.Scan(from, kv.PrefixEnd(from)) {
+			k = k[len(slots):]
+			n := 1 + int(k[0])
+			all = append(all, decode(Name{string(k[1:n]), string(k[n:])}, v))
+		}
+	}
+	return all
+}

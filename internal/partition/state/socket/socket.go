@@ -44,6 +44,7 @@ const (
 	Removed  Stage = 3 // its ended calls can still be read
 	Queue    Stage = 4 // it stands for a queue: its calls are publishes, which end as they come
 	Workflow Stage = 5 // it stands for workflows: its calls wait in no mailbox, and for no slot
+	Asks     Stage = 7 // its calls are the asks to another socket's calls, and wait for replies
 )
 
 // Socket is an addressable endpoint in front of a task.

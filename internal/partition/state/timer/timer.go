@@ -62,6 +62,10 @@ const (
 	StopChildren Kind = 49 // a durable call continues to cancel its children; target: its position, value: from which request
 	SweepJournal Kind = 50 // a durable call's earlier rounds continue to be deleted; target: its position
 	ForceSteps   Kind = 51 // a supervised call continues to force its steps; target: its position, value: from which step
+	FailAsks     Kind = 54 // the asks to an ended call continue to fail; target: its position
+	Broadcast    Kind = 55 // answers to a socket continue to be delivered; target: its number
+
+	DropSchedules Kind = 44 // a deleted socket's named schedules continue to be deleted; target: its number, value: from which name
 
 	DropBlob       Kind = 56 // a blob has had no reference for long enough; target: its hash
 	DropChunkBlobs Kind = 57 // a chunk of a dropped value releases its blobs; target: the value's hash and the chunk's index

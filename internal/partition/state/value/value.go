@@ -14,7 +14,7 @@ import (
 
 // Keys:
 //
-//	B/v/ hash(32)              size, chunks that are there, names, expires, since, released, keep until
+//	B/v/ hash(32)              size, chunks that are there, names, expires, since, released, keep until, uploader
 //	B/c/ hash(32) index(4)     a chunk of a value without since: from before LevelBlake3
 //	B/d/ since(8) hash(32) index(4)  a chunk
 //	B/o/ to(4) seq(8) hash(32) a message in the outbox names the value: size(8); for a blob, the key ends with a 1
@@ -45,6 +45,10 @@ type Value struct {
 	Released bool
 	// KeepUntil is the earliest time at which the value may be deleted after its release, in microseconds.
 	KeepUntil int64
+
+	// Uploader is the ID of the join token whose node uploaded the value, until the value gets its first
+	// reference. It is set from LevelRestrictedPools on.
+	Uploader string
 }
 
 // Reference names the value.
@@ -85,6 +89,9 @@ func read(h Hash, text []byte) *Value {
 	if len(r.Rest) > 0 {
 		v.Released, v.KeepUntil = r.Flag(), int64(r.Uint())
 	}
+	if len(r.Rest) > 0 {
+		v.Uploader = r.Text()
+	}
 	return v
 }
 
@@ -94,12 +101,15 @@ func (v *Value) Save(tx kv.Tx) {
 	b = binary.AppendUvarint(b, uint64(v.Have))
 	b = binary.AppendUvarint(b, v.Names)
 	b = binary.AppendUvarint(b, uint64(v.Expires))
-	extended := v.Released || v.KeepUntil > 0
+	extended := v.Released || v.KeepUntil > 0 || v.Uploader != ""
 	if v.Since > 0 || extended {
 		b = binary.AppendUvarint(b, v.Since)
 	}
 	if extended {
 		b = binary.AppendUvarint(codec.Flag(b, v.Released), uint64(v.KeepUntil))
+	}
+	if v.Uploader != "" {
+		b = codec.Text(b, v.Uploader)
 	}
 	tx.Set(valueKey(v.Hash), b)
 }

@@ -14,6 +14,7 @@ stopping: Callable[[], int]  # Live.stopping, for elasticcode.this_call()
 appender: Callable[[], Any]  # returns the running call's appends.Appender, for its checkpoints
 current_outputs: Callable[[], Any]  # returns the running call's outputs.Outputs, or None
 scope: ContextVar[Any] = ContextVar("scope", default=None)  # see elasticcode._durable._scope
+step: ContextVar[str] = ContextVar("step", default="")  # the running step's name, for elasticcode.this_call()
 blobs: dict[int, object] = {}  # see elasticcode._values._tags
 registered: dict[type, Any] = {}  # see elasticcode._values._registry
 batch_directory: ContextVar[Any] = ContextVar("batch_directory", default=None)  # see batch_files

@@ -12,12 +12,12 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
-# A generator waits for the node after this many frames or bytes.
+# A function that sends items waits for the node after this many frames or bytes.
 WINDOW_FRAMES, WINDOW_BYTES = 128, 256 << 10
 
 
 class Appender:
-    """The items and checkpoints of one attempt. elasticcode.this_call() uses checkpoint() and last()."""
+    """The items and checkpoints of one attempt. elasticcode.this_call() uses checkpoint(), last() and emit()."""
 
     def __init__(self, runner: Any, seq: int):
         self.runner, self.seq = runner, seq
@@ -43,6 +43,16 @@ class Appender:
                 if self.append(b"", data):
                     self.wait()
 
+    def emit(self, value: Any) -> None:
+        if self.generator and self.types is not None:
+            self.types.check_item(value)
+        draft = Draft(self.runner.results.encode, value, "item")
+        with self.lock:
+            if self.closed or self.runner.forked:
+                raise Rejected("emit() cannot be used after the call has ended, or in a child process")
+            if self.append(draft.send(self.runner.results.store), b""):
+                self.wait_for_items()
+
     def flush(self) -> None:
         """Waits until the submitted calls are durable. After a checkpoint, the next attempt would not submit them."""
         if self.runner.submits():
@@ -59,7 +69,7 @@ class Appender:
     def append(self, item: bytes, checkpoint: bytes) -> bool:
         size = len(item) + len(checkpoint)
         self.frames, self.size = self.frames + 1, self.size + size
-        waits = not self.generator or self.frames >= WINDOW_FRAMES or self.size >= WINDOW_BYTES
+        waits = not (item or self.generator) or self.frames >= WINDOW_FRAMES or self.size >= WINDOW_BYTES
         if waits:
             self.frames = self.size = 0
         self.send(APPEND_FRAME.pack(APPEND_FRAME.size - 4 + size, APPEND, self.seq, waits, len(checkpoint)) + checkpoint + item, waits)
@@ -105,6 +115,9 @@ class Appender:
         if self.runner.inbox is None:
             self.runner.inbox = Inbox(self.runner.received)
         self.runner.inbox.wait(self.seq)
+
+    def wait_for_items(self) -> None:
+        self.wait()
 
     async def wait_async(self) -> None:
         self.wait()

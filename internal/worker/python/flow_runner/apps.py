@@ -146,7 +146,12 @@ class App:
             if hooked:
                 own = self.around_async if call_hooks.is_async(function) else self.around
                 found.function = call_hooks.wrap(function, own if name in self.marked else [], wait)
+        self.wait = wait
         call_hooks.start(self.exits, wait)
+
+    def around_step(self, closure: Callable) -> Callable:
+        """Puts the closure of a step inside the hooks."""
+        return call_hooks.wrap(closure, self.around_async if call_hooks.is_async(closure) else self.around, self.wait)
 
     def manifest(self) -> bytes:
         return json.dumps(self.declared).encode()

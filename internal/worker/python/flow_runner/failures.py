@@ -153,3 +153,13 @@ def failure(error: BaseException, max_traceback: int) -> tuple[bytes, bytes, byt
     except Exception:
         text = ""
     return class_names(type(error)), bounded(message, 4096), bounded(text, max_traceback)
+
+
+def described(error: BaseException) -> dict:
+    """Returns the Failure of an exception that the function may still catch, so its frames must stay as they are."""
+    try:
+        frames = [frame for frame in traceback.extract_tb(error.__traceback__) if not frame.filename.startswith((OWN, LOOP))]
+        text = "".join(["Traceback (most recent call last):\n", *traceback.format_list(frames), *traceback.format_exception_only(type(error), error)])
+        return {**nested(error, MAX_DEPTH, False), "traceback": bounded(text, 4096).decode()}
+    except Exception:  # an exception's own code may raise anything
+        return nested(error, 0, True)

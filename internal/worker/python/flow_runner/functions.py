@@ -3,17 +3,12 @@
 from __future__ import annotations
 
 import inspect
-import json
-import sys
 
-from .bundled._values import _edition
+from .bundled._values import _edition, _strings
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
-
-# The spellings of annotations that allow a string but not a number.
-STRING = {"<class 'str'>", "str", "str | None", "None | str", "Optional[str]", "typing.Optional[str]"}
 
 
 class Function:
@@ -40,18 +35,11 @@ class Function:
             return
         named = (inspect.Parameter.KEYWORD_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
         self.routes = tuple(n for n in ("plugs", "output") if n in parameters and parameters[n].kind in named)
-        if self.types is None and not hasattr(function, "__wrapped__"):  # a decorator can shift the arguments
-            self.strings = [(sys.maxsize if p.kind == p.KEYWORD_ONLY else at, p.name) for at, p in enumerate(parameters.values())
-                            if p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD) and str(p.annotation) in STRING]
+        if self.types is None:
+            self.strings = _strings.parameters(function)
 
     def keep_strings(self, positional: list, named: dict[str, Any], text: bytes, named_at: int = -1) -> None:
-        """Replaces a number for a string parameter with its spelling in text, the JSON of all arguments."""
-        for at, name in self.strings:
-            if at < len(positional):
-                if type(positional[at]) in (int, float):
-                    positional[at] = json.loads(text, parse_int=str, parse_float=str)[at]
-            elif type(named.get(name)) in (int, float):
-                named[name] = json.loads(text, parse_int=str, parse_float=str)[named_at][name]
+        _strings.keep(self.strings, positional, named, text, named_at)
 
     def route(self, named: dict[str, Any]) -> dict[str, dict]:
         """Supplies the plugs and output arguments if the call omits them. Their contents are returned with the result."""

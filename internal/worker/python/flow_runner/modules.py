@@ -67,6 +67,14 @@ class Module:
             function.function = hooks.wrap(function.function, [], self.wait)
         return function
 
+    def around_step(self, closure: Callable) -> Callable:
+        """Puts the closure of a step inside the around_call hooks."""
+        if self.wait is None:
+            return closure
+        from . import hooks
+
+        return hooks.wrap(closure, [], self.wait)
+
     def actor(self, name: str) -> type:
         from .bundled._durable._transaction import find_actor
 

@@ -112,6 +112,13 @@ def parameters(node, text):
     return out
 
 
+def closure_nodes(nodes):
+    """Returns the nodes inside nested functions, if the code calls step(). Those functions may be steps, which a replay skips."""
+    if not any(isinstance(each, ast.Call) and "step" in (getattr(each.func, "id", ""), getattr(each.func, "attr", "")) and len(each.args) == 2 for each in nodes):
+        return set()
+    return {inside for each in nodes if isinstance(each, (*FUNCTION, ast.Lambda)) for inside in ast.walk(each)}
+
+
 def names_of(function):
     a = function.args
     return {arg.arg for arg in a.posonlyargs + a.args + a.kwonlyargs + [a.vararg, a.kwarg] if arg}
@@ -236,7 +243,7 @@ class Declarations:
                 setting = {"name": keyword.arg, "value": flag_value(keyword.value)}
             except (ValueError, TypeError):
                 setting = {"name": keyword.arg, "value": ast.get_source_segment(self.text, keyword.value) or "...", "unread": True}
-            if keyword.arg and setting["value"]:
+            if keyword.arg not in (None, "pure") and setting["value"]:  # only flowcli uses pure
                 found.append(setting)
         return found
 
@@ -282,9 +289,10 @@ class Declarations:
             inner = [each for statement in body.body for each in ast.walk(statement)]
             local = names_of(body) | {each.id for each in inner if isinstance(each, ast.Name) and isinstance(each.ctx, ast.Store)}
             local |= {each.name for each in inner if isinstance(each, FUNCTION)} | {each.asname or each.name for each in inner if isinstance(each, ast.alias)}
+            closures = closure_nodes(inner)
             for call in inner:
                 called = self.defined.get(dotted(call.func)) if isinstance(call, ast.Call) else None
-                if not isinstance(called, FUNCTION) or called.name in local:
+                if not isinstance(called, FUNCTION) or called.name in local or call in closures:
                     continue
                 if advice := self.how_to_call(called):
                     raise mistake(call, "%s is @durable and calls %s directly, so the call would run again whenever the durable function is replayed to resume it; %s" % (name, called.name, advice))

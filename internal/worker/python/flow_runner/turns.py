@@ -1,4 +1,4 @@
-"""Finds or rebuilds the coroutine of a durable call, and runs its next turn."""
+"""Finds or rebuilds the coroutine of a durable call, and runs its next turn or finds the closure of a step."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from .bundled._durable._replay import RUNTIME, VERSION, CheckedExecution, Execut
 from .bundled._durable._draft import loads
 from .bundled._durable._turn_loop import Stall
 from .cache import Cache
-from .failures import bounded
+from .failures import bounded, described
 from .pipe import CANCELLED, MISS, NOTHING, OK, STALLED, SUSPENDED
 
 TYPE_CHECKING = False
@@ -28,9 +28,39 @@ class Entry:
 
     def __init__(self, execution: Execution):
         self.execution = execution
-        self.attempt = 0  # that last ran it
-        self.partial = False  # that attempt is still replaying
+        self.ran = 0  # the attempt that ran its last turn, which may not have committed; 0 if that turn was replayed
+        self.partial = 0  # the attempt of a turn that is still replaying
         self.size = EXECUTION_BYTES
+        self.steps = 0  # that are running its closures
+        self.dropped = False
+
+    def discard(self) -> None:
+        self.dropped = True
+        if not self.steps:
+            self.execution.discard()
+
+    def end_step(self) -> None:
+        self.steps -= 1
+        if self.dropped:
+            self.discard()
+
+    def is_valid(self, attempt: Attempt) -> bool | None:
+        """Reports whether an attempt can continue the execution. None means that it depends on the record of its last turn."""
+        turn, step, execution = attempt.context["turn"], attempt.context.get("step"), self.execution
+        if execution.seed != turn["seed"]:
+            return False
+        if not turn.get("tag"):
+            return self.partial == attempt.number
+        if execution.number >= turn["number"]:
+            return step is not None and execution.closure(step["request"]) is not None
+        if not self.ran:
+            return True
+        if execution.number == turn["number"] - 1:
+            return self.ran == turn["tag"]
+        for recorded in turn.get("history", ()):
+            if recorded["number"] == execution.number:
+                return self.ran == recorded.get("attempt")
+        return None if execution.version >= 2 else False
 
 
 class Muted:
@@ -48,14 +78,16 @@ class Muted:
             del self.log.add
 
 
-EXECUTIONS = Cache(lambda entry: entry.execution.discard())  # by call ID
+EXECUTIONS = Cache(Entry.discard)  # by call ID
 atexit.register(EXECUTIONS.clear)  # the interpreter would run `finally` blocks, which could submit calls
 
 
-def run_turn(attempt: Attempt, log: Any) -> Answer:
+def run_turn(attempt: Attempt, log: Any) -> Answer | None:
+    """Runs a turn. For a step, it only rebuilds the closure, and returns None after it has set attempt.step."""
     Muted.log = log
-    turn = attempt.context["turn"]
-    entry = EXECUTIONS.take(attempt.call)
+    turn, step = attempt.context["turn"], attempt.context.get("step")
+    call = step["parent"].encode() if step else attempt.call
+    entry = EXECUTIONS.take(call)
     keep = False
     try:
         if turn.get("version", 0) > VERSION:
@@ -66,25 +98,29 @@ def run_turn(attempt: Attempt, log: Any) -> Answer:
             except ValueError as error:
                 raise Stall("missing_code", "turn %d: %s" % (turn["number"], error)) from None
         number, history = turn["number"], turn.get("history", ())
-        first = history[0]["number"] if history else number
-        if entry and not entry.partial and entry.attempt == turn.get("tag") and entry.execution.number == number - 1:
-            history = ()
-        elif first == 1:
+        valid = entry is not None and entry.is_valid(attempt)
+        if valid is None:
+            keep = True
+            return MISS, b"%d" % entry.execution.number, NOTHING, b""
+        if not valid:
+            if (history[0]["number"] if history else number) != 1:
+                return MISS, b"1", NOTHING, b""
             if entry:
-                entry.execution.discard()
+                entry.discard()
             entry = Entry((CheckedExecution if attempt.runner.hello.get("checked") else Execution)(program_of(attempt), turn["seed"], turn.get("version", 1)))
-        elif not (entry and entry.partial and entry.attempt == attempt.number and entry.execution.number == first - 1):
-            return MISS, b"1", NOTHING, b""
         execution = entry.execution
         if history:
-            with Muted():
-                for recorded in history:
-                    execution.replay(recorded, any_deadline=turn.get("upgrade", False) and recorded["number"] == number - 1)
-        entry.attempt, entry.partial = attempt.number, execution.number < number - 1
-        entry.size += len(attempt.text)
-        if entry.partial:
-            keep = True
+            replay(entry, attempt, call)
+        if history or not step:
+            entry.size += len(attempt.text)
+        if execution.number < number - 1:
+            keep, entry.partial = True, 0 if step else attempt.number
             return MISS, b"%d" % (execution.number + 1), NOTHING, b""
+        if step:
+            attempt.step = find_step(entry, attempt)
+            keep = True
+            return None
+        entry.ran, entry.partial = attempt.number, 0
         ending = execution.run(turn)
         keep = ending.state == "suspended"
         return answer(attempt, execution, ending)
@@ -95,9 +131,34 @@ def run_turn(attempt: Attempt, log: Any) -> Answer:
         return STALLED, b"", (stall.type.encode(), bounded(message, 4096), b"", b"", b""), b""
     finally:
         if keep and not attempt.runner.interrupted:
-            EXECUTIONS.put(attempt.call, entry, entry.size)
+            EXECUTIONS.put(call, entry, entry.size)
         elif entry:
-            entry.execution.discard()
+            entry.discard()
+
+
+def replay(entry: Entry, attempt: Attempt, call: bytes) -> None:
+    """Replays the turns of the history that an execution lacks. call is the durable call, which is not a step's own."""
+    turn, execution = attempt.context["turn"], entry.execution
+    attempt.runner.show_call(call)
+    try:
+        with Muted():
+            for recorded in turn["history"]:
+                if recorded["number"] == execution.number + 1:
+                    entry.ran = 0
+                    execution.replay(recorded, any_deadline=turn.get("upgrade", False) and recorded["number"] == turn["number"] - 1)
+    finally:
+        attempt.runner.show_call(attempt.call)
+
+
+def find_step(entry: Entry, attempt: Attempt) -> Any:
+    from .steps import Step  # slow to import
+
+    closure = entry.execution.closure(attempt.context["step"]["request"])
+    if closure is None:
+        raise Stall("mismatch", "turn %d: the resumed function did not request this step" % entry.execution.number)
+    step = Step(attempt, closure, entry.end_step)
+    entry.steps += 1
+    return step
 
 
 def program_of(attempt: Attempt) -> Program:
@@ -119,7 +180,7 @@ def program_of(attempt: Attempt) -> Program:
         code = getattr(inspect.unwrap(function.function), "__code__", None)
         function.file = code.co_filename if code else ""
     encode = partial(runner.results.encode, binary=function.binary, durable=True)
-    return Program(function.function, function.file, load, encode, runner.results.store, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result)
+    return Program(function.function, function.file, load, encode, runner.results.store, Muted, function.actor, attempt.context.get("actor_id", ""), function.routes, function.types and function.types.check_result, describe=described)
 
 
 def answer(attempt: Attempt, execution: Execution, ending: Any) -> Answer:

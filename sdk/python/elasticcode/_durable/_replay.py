@@ -20,8 +20,11 @@ from typing import TYPE_CHECKING, Any, Callable, NamedTuple
 
 from .._values._tags import STORED
 from . import _patches
-from ._draft import loads
+from ._closures import Closure
+from ._draft import Draft, loads
+from ._replies import Replies, wait_json
 from ._scope import current
+from ._side_effects import AUDITED
 from ._transaction import MAX_REQUESTS, Activation, Rejected, Request, Transaction, check_result, dumps
 from ._turn_loop import Stall, TurnLoop, Uncancellable
 
@@ -31,6 +34,7 @@ if TYPE_CHECKING:
     from types import FrameType
 
     from ._draft import Store
+    from ._replies import Describe
     from ._transaction import Encode
     from ._turn_loop import Handle
 
@@ -39,6 +43,7 @@ if TYPE_CHECKING:
 VERSION = 2  # the latest; a round keeps the version that it started with
 RUNTIME = f"python {sys.version_info[0]}.{sys.version_info[1]}"
 _MAX_TURN_BYTES = 256 << 10  # of the arguments that one turn sends
+_MAX_ITEM_BYTES, _MAX_ITEMS = 256 << 10, 4096  # that one turn emits
 _MAX_AWAITS = 256
 _MAX_WAITS = 32  # MaxWaits of package messages
 _MAX_SHOWN = 300  # characters of the arguments in a mismatch
@@ -64,6 +69,7 @@ class Program(NamedTuple):
     actor_id: str = ""
     routes: tuple[str, ...] = ()  # its parameters plugs and output, if it has them
     check: Callable[[Any], None] | None = None  # rejects a result that does not fit its annotation
+    describe: Describe = lambda error: {"type": type(error).__name__, "message": str(error)}
 
 
 class Ending(NamedTuple):
@@ -95,6 +101,8 @@ class Execution(Transaction):
         self.should_continue = False
         self.loop = TurnLoop(int(seed[:12], 16), program.file, version)
         self.routed: dict[str, dict[str, Any]] = {}  # the arguments plugs and output
+        self.commits_answers = version >= 2
+        self.replies = Replies(program.encode, program.describe)
         self._main: asyncio.Task[None] | None = None
         self._returned = False  # the function has ended, though its other tasks may not have
         self._value: Any = None
@@ -115,6 +123,10 @@ class Execution(Transaction):
         self._inputs: deque[Json] = deque()  # received, but not delivered yet
         self._unread: dict[str | None, deque[Json]] = {}  # events by name, and under None a cancellation
         self._counters: dict[bytes, int] = {}
+        self.replaying = False  # the running turn is a recorded one
+        self._closures: dict[Request, Closure] = {}  # of the steps that have no outcome
+        self._items: list[str] = []  # of this turn
+        self._item_bytes = 0
 
     # What the function calls, through the package
 
@@ -125,6 +137,37 @@ class Execution(Transaction):
     def submit(self, fields: dict[str, Any], args: str, tree: str = "") -> Request:
         self.check_change()
         return self._add(Request(fields, args, tree), f"workflow\n{_canonical(tree)}\n{_canonical(args)}" if tree else f"call\n{fields['target']}\n{_canonical(args)}")
+
+    def step(self, name: str, function: Callable[[], Any], policy: Json) -> Request:
+        self.check_change()
+        request = self._add(Request({"kind": "step", "target": name, **({"policy": policy} if policy else {})}), f"step\n{name}")
+        self._closures[request] = Closure(function, self._initial)
+        return request
+
+    def closure(self, number: int) -> Closure | None:
+        """Returns the code of an open step."""
+        return self._closures.get(self._open[number]) if number in self._open else None
+
+    def emit(self, value: Any) -> None:
+        """Adds an item to the turn. A replay only applies the limits, so that it raises the same errors."""
+        self.check_change()
+        draft = Draft(self.program.encode, value, "item")
+        size = self._item_bytes + len(draft.data)
+        if size > _MAX_ITEM_BYTES or len(self._items) == _MAX_ITEMS:
+            raise Rejected(
+                f"the function emitted too much between two waits: {len(self._items) + 1} items with {size} bytes of JSON "
+                f"(limit {_MAX_ITEMS} items and {_MAX_ITEM_BYTES} bytes); emit them from a step instead"
+            )
+        self._items.append("" if self.replaying else draft.send(self.program.store).decode())
+        self._item_bytes = size
+
+    def answer(self, fields: dict[str, Any], args: str, receiver: Request | None) -> Request:
+        self.check_change()
+        request = Request(fields, args)
+        request.receiver = receiver
+        target = fields["target"] if receiver is None else f"{receiver.fields['digest']}\n{receiver.fields['ordinal']}"
+        details = _sorted_json([fields["event"], fields.get("path", ""), fields.get("refusal"), sorted(fields.get("tags", ()))])
+        return self._add(request, f"{fields['kind']}\n{target}\n{details}\n{_canonical(args)}")
 
     def cancel(self, request: Request) -> None:
         self.loop.check()
@@ -178,12 +221,18 @@ class Execution(Transaction):
     def sleep(self, seconds: float, line: str) -> Generator[Any, None, None]:
         yield from self._wait(self._future(), seconds, line, {})
 
-    def event(self, name: str, timeout: float | None, line: str) -> Generator[Any, None, Json | None]:
-        """Waits for an answer, and returns its input, or None after the timeout."""
+    def event(self, name: str, timeout: float | None, line: str, **details: Any) -> Generator[Any, None, Json | None]:
+        """Waits for an answer, and returns its input, or None after the timeout. With `replies`, the caller replies."""
+        received = yield from self._receive(name, timeout, line, details)
+        if received is not None and "replies" not in details:
+            self.replies.acknowledge(received)
+        return received
+
+    def _receive(self, name: str, timeout: float | None, line: str, details: Json) -> Generator[Any, None, Json | None]:
         future = self._future()
         if self._unread.get(name):
             return self._unread[name].popleft()
-        wait = self._waits[future] = {"event": name, "since": self.loop.now, "line": line}
+        wait = self._waits[future] = {"event": name, "since": self.loop.now, "line": line, **details}
         self._new_waits.add(future)
         try:
             return (yield from self._wait(future, timeout, line, wait))
@@ -223,8 +272,12 @@ class Execution(Transaction):
 
     def run(self, turn: Json) -> Ending:
         """Runs a new turn."""
+        self.replaying = False
         self._advance(turn)
-        members = [f'"runtime":"{RUNTIME}","version":{self.version}']
+        members = [f'"runtime":"{RUNTIME}","version":{self.version}', *self.replies.members()]
+        if self._items:
+            members.append(f'"items":[{",".join(self._items)}]')
+            self._items.clear()
         self._sent = self._take()
         if self._sent:
             members.append(f'"requests":[{",".join(map(Request.json, self._sent))}]')
@@ -237,7 +290,7 @@ class Execution(Transaction):
         elif not (self._sent or self._open or self._waits):
             self._check_locks()
         if self._waits:
-            members.append('"awaits":' + dumps(list(islice(self._waits.values(), _MAX_AWAITS))))
+            members.append(f'"awaits":[{",".join(map(wait_json, islice(self._waits.values(), _MAX_AWAITS)))}]')
         if awaited := self._awaited():
             members.append('"waits":' + dumps(awaited))
         members.append('"line":' + dumps(self._line()))
@@ -245,6 +298,7 @@ class Execution(Transaction):
 
     def replay(self, turn: Json, any_deadline: bool = False, may_end: bool = False) -> None:
         """Runs a recorded turn, and raises a Stall unless the function decides as it did then."""
+        self.replaying = True
         self._advance(turn)
         missing = None
         for recorded in turn.get("requests", ()):
@@ -275,12 +329,15 @@ class Execution(Transaction):
                 context.run(self.loop.discard)
                 self._error = None  # freeing its frames can print warnings
         self._main = self._value = self._error = None
+        self._closures.clear()
 
     def _advance(self, turn: Json) -> None:
         loop = self.loop
         self.number, self.should_continue = turn["number"], turn.get("should_continue", False)
         loop.advance(turn["time"])
+        self.replies.clear()
         self._new_waits.clear()
+        self._items, self._item_bytes = [], 0
         self._inputs += turn.get("inputs", ())
         if self.version >= 2 and len(self._inputs) > 1:
             self._inputs = deque(sorted(self._inputs, key=lambda received: received.get("time", 0)))
@@ -289,6 +346,7 @@ class Execution(Transaction):
                 if self._main is None:
                     context = copy_context()
                     context.run(current.set, self)
+                    self._initial = context.copy()
                     self._main = context.run(loop.create_task, self._call())
                     self._settle()
                 while self._next(turn):
@@ -347,6 +405,8 @@ class Execution(Transaction):
             loop.settle()
         if self._returned:
             loop.drop_timers()
+            for request in self._closures:  # no task is left to await it
+                self.cancel(request)
 
     def _deliver(self, received: Json) -> None:
         kind = received.get("kind", "outcome")
@@ -354,6 +414,7 @@ class Execution(Transaction):
             request = self._open.pop(received["request"], None)
             if request is not None:
                 request.outcome = received
+                self._closures.pop(request, None)
                 if received["state"] in ("FAILED", "EXPIRED"):
                     self._unseen.add(request.number)
                 for future in request.waiters:
@@ -374,7 +435,7 @@ class Execution(Transaction):
             self._main.cancel(*([received["reason"]] if received.get("reason") and sys.version_info[:2] > (3, 8) else []))
 
     def _ended(self) -> bool:
-        return self._returned and not self.loop.tasks
+        return self._returned and not self.loop.tasks and not self._closures
 
     def _deadline(self) -> int:
         timer = self.loop.next_timer()
@@ -414,7 +475,7 @@ class Execution(Transaction):
 
     def _number(self, request: Request, number: int) -> None:
         request.number, self._last_request = number, max(number, self._last_request)
-        if request.cancels is None:
+        if request.cancels is None and request.fields["kind"] not in ("answer", "answer_socket"):
             self._open[number] = request
 
     def _end(self, members: list[str]) -> Ending:
@@ -530,6 +591,10 @@ class CheckedExecution(Execution):
                 self._twin.replay(loads(text), may_end=ending.state != "suspended")
         return ending
 
+    def rebuilt_closure(self, number: int) -> Closure | None:
+        """Returns the code of an open step as another worker would have it."""
+        return None if self._twin is None else self._twin.closure(number)
+
     def discard(self) -> None:
         super().discard()
         self._discard_twin()
@@ -540,12 +605,7 @@ class CheckedExecution(Execution):
             self._twin.loop.discard()  # even if it has ended, so that its lost exceptions are not printed
 
 
-_AUDITED = {
-    **dict.fromkeys(("socket.connect", "socket.sendto", "socket.getaddrinfo", "sqlite3.connect"), "open a connection"),
-    **dict.fromkeys(("subprocess.Popen", "os.system", "os.posix_spawn", "os.fork", "os.exec"), "start a process"),
-    **dict.fromkeys(("open", "os.remove", "os.rename", "os.mkdir", "os.rmdir", "os.truncate"), "write files"),
-    **dict.fromkeys(("_thread.start_new_thread", "_thread.start_joinable_thread"), "use threads"),
-}
+_AUDITED = {**AUDITED, **dict.fromkeys(("_thread.start_new_thread", "_thread.start_joinable_thread"), "use threads")}
 _hooks: list[object] = []  # an audit hook cannot be removed, so there is only one
 
 
@@ -603,6 +663,10 @@ def _object(members: list[str]) -> str:
 
 def _label(request: Json) -> str:
     kind = request.get("kind", "call")
+    if kind == "step":
+        return f"the step {request.get('target')}"
+    if request.get("event"):
+        return f"an {'ask' if kind == 'ask' else 'answer'} for the event {request['event']}"
     return str(request.get("target")) if kind == "call" else "a workflow" if kind == "workflow" else "a cancellation"
 
 

@@ -47,9 +47,9 @@ def find_actor(module: ModuleType, name: str) -> type | None:
 
 
 class Request:
-    """A call or workflow to submit, or a cancellation. `args` and `tree` are JSON."""
+    """A call or workflow to submit, an answer, or a cancellation. `args` and `tree` are JSON."""
 
-    __slots__ = ("fields", "args", "tree", "number", "outcome", "waiters", "cancels", "cancelled")
+    __slots__ = ("fields", "args", "tree", "number", "outcome", "waiters", "cancels", "cancelled", "receiver")
 
     def __init__(self, fields: dict[str, Any], args: str = "", tree: str = "") -> None:
         self.fields, self.args, self.tree = fields, args, tree
@@ -58,12 +58,15 @@ class Request:
         self.waiters: list[Any] = []  # futures that wait for the outcome
         self.cancels: Request | None = None  # the request that this one cancels
         self.cancelled = False  # a cancellation of this request exists
+        self.receiver: Request | None = None  # the request for the child that this one answers
 
     def size(self) -> int:
         return size_of(self.args) + size_of(self.tree)
 
     def json(self) -> str:
         text = f'{dumps(self.fields)[:-1]},"number":{self.number}'
+        if self.receiver is not None:
+            text += f',"of":{self.receiver.number}'
         if self.tree:
             text += ',"tree":' + self.tree
         return f'{text},"args":{self.args}}}' if self.args else text + "}"
@@ -74,6 +77,7 @@ class Transaction:
 
     durable = False
     has_call_options = True  # absent in older workers, which would drop the tags of a request, and the start time of a wrapper
+    commits_answers = False  # otherwise a method sends its answers immediately
 
     def __init__(self, actor: type | None, actor_id: str) -> None:
         self.actor, self.actor_id = actor, actor_id
@@ -88,6 +92,11 @@ class Transaction:
         request = Request(fields, args, tree)
         self.requests.append(request)
         request.number = len(self.requests)
+        return request
+
+    def answer(self, fields: dict[str, Any], args: str, receiver: Request | None) -> Request:
+        request = self.submit(fields, args)
+        request.receiver = receiver
         return request
 
     def remind(self, method: str, **fields: Any) -> None:

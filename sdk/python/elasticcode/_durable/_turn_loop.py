@@ -24,7 +24,7 @@ else:
     _Loop = asyncio.AbstractEventLoop
 
 _NEVER = 1e10  # seconds from which a timer never fires
-_MAX_CLOSES = 100  # attempts to close a coroutine that ignores GeneratorExit
+_MAX_CLOSES = 100  # waits that a discarded coroutine may start while it cleans up
 _MAX_CATCHES = 100  # times that a stopped function may catch its Stall or Discarded, before a trace function raises it
 _MAX_REPEATS = 100  # runs in which a callback only reschedules itself, before it is parked
 _OWN = ("elasticcode.", "flow_runner.", __package__.rpartition(".")[0] + ".")  # prefixes of Flow's own packages
@@ -80,6 +80,8 @@ class _Future(asyncio.Future):  # type: ignore[type-arg]
 
 
 class _Task(asyncio.Task):  # type: ignore[type-arg]
+    context: Context | None = None  # get_context() needs Python 3.12
+
     def __init__(self, coroutine: Any, order: int, creator: object, **options: Any) -> None:
         self.order, self.creator = order, creator
         super().__init__(coroutine, **options)
@@ -208,7 +210,8 @@ class TurnLoop(_Loop):
             with self:
                 for task in list(self.tasks):
                     task._log_destroy_pending = False  # type: ignore[attr-defined]
-                    _close(task.get_coro())
+                    # Libraries reset context variables when they clean up, which works only in the task's own context.
+                    (getattr(task, "context", None) or copy_context()).run(_close, task.get_coro())
         # The traceback is part of a cycle. If it kept coroutines that never started, they would warn in another call's log.
         self.stopped.__traceback__ = None
         self.stopped = Discarded()
@@ -299,6 +302,8 @@ class TurnLoop(_Loop):
             self.check()
         order = self.next_hash()
         task = _Task(coro, order, asyncio.current_task(self), loop=self, name=name or f"Task-{self._created}", **options)  # type: ignore[arg-type]
+        if self._ready and getattr(self._ready[-1].callback, "__self__", None) is task:
+            task.context = self._ready[-1].context
         self.tasks[task] = None
         task.add_done_callback(self.tasks.pop)
         return task
@@ -358,12 +363,16 @@ def _raise_after(lines: int, error: BaseException) -> None:
 
 
 def _close(coroutine: Any) -> None:
+    """Ends a coroutine, and those that it awaits.
+
+    close() would abandon an inner coroutine that waits while it cleans up. The garbage collector would resume that one
+    later, during another call.
+    """
     for _ in range(_MAX_CLOSES):
         try:
-            coroutine.close()
+            coroutine.throw(Discarded())
         except BaseException:  # Discarded, or whatever a `finally` block raises
-            continue
-        return
+            return
 
 
 def _forbidden(what: str) -> Callable[..., NoReturn]:

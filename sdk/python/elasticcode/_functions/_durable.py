@@ -28,8 +28,8 @@ def durable(function: Any = None, /, **settings: Any) -> Any:
     Flow records what the function has awaited in a journal. To resume the function, Flow replays it: it runs the body
     from the start, and supplies the recorded results.
 
-    The body must therefore be deterministic. It can await `submit()`, `sleep()` and `event()`, and must leave all I/O
-    to the calls that it submits. It must get the time and random values from `this_call()`.
+    The body must therefore be deterministic. It can await `step()`, `submit()`, `sleep()` and `event()`, and must leave
+    all I/O to its steps and the calls that it submits. It must get the time and random values from `this_call()`.
 
     The settings are those of `@task`, except for the retry settings. `time_limit` applies to each turn, which is the
     execution from one wait to the next.

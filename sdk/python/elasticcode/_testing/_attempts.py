@@ -1,4 +1,4 @@
-"""Runs the attempts of plain functions and methods in testing.local. The caller holds the scheduler's lock."""
+"""Runs the attempts of plain functions, methods and steps in testing.local. The caller holds the scheduler's lock."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import contextlib
 import inspect
 import json
 from collections.abc import AsyncIterator, Generator
+from types import SimpleNamespace
 from typing import Any, Callable, TypeVar
 
 from .._durable import _scope
@@ -14,11 +15,12 @@ from .._durable._draft import Draft
 from .._durable._transaction import Activation, Rejected, Transaction, check_result
 from .._transport import _encoding, _uploads
 from .._values import _edition
+from .._values._files import step_source
 from .._values._originals import read_state
 from ..call import _local, _local_artifacts, _local_checkpoints
 from ..errors import Refused, Retry
 from ..tree import Tree
-from . import _policies, _signature
+from . import _answers, _policies, _signature
 from ._failures import Stalled, failure_of
 from ._injection import Attempt, FaultyAttempt, Stopped
 from ._local_calls import Scheduler
@@ -46,6 +48,12 @@ class _Appender:
     def last(self) -> Any:
         return _encoding.decode(self._checkpoint.decode())
 
+    def emit(self, value: Any) -> None:
+        call = self._call
+        if is_generator(call.function):
+            _signature.types(call.function).check_item(value)
+        (call.parent if call.step_name and call.parent else call).items.append(Draft(encode, value, "item").send(store).decode())
+
     def drain(self, generator: Generator[Any, Any, Any]) -> Any:
         with contextlib.closing(generator):
             while True:
@@ -59,8 +67,7 @@ class _Appender:
             self._add(item)
 
     def _add(self, item: Any) -> None:
-        _signature.types(self._call.function).check_item(item)
-        self._call.items.append(Draft(encode, item, "item").send(store).decode())
+        self.emit(item)
         self._store()
 
     def _store(self) -> None:
@@ -97,6 +104,35 @@ def run_function(scheduler: Scheduler, call: LocalCall) -> None:
             scheduler.end(call, {"state": "finished", "result": "null"})
 
 
+def run_step(scheduler: Scheduler, call: LocalCall) -> None:
+    """Runs an attempt of a durable function's step. A later attempt gets its closure from a replay, as on another worker."""
+    parent, appender = call.parent, _Appender(call)
+    assert parent is not None and parent.execution is not None
+    closure = (parent.execution.rebuilt_closure if call.attempts else parent.execution.closure)(call.number)
+    assert closure is not None
+
+    async def settled(value: Any) -> Any:
+        return await value
+
+    def run(attempt: Attempt) -> bytes:
+        closure.restore()
+        _local_checkpoints.set(appender)
+        step_source.set(_uploads.LocalStore())
+        value = outside_loop(lambda: start(attempt))
+        if inspect.isawaitable(value) and not isinstance(value, Tree):
+            value = _awaited(settled(value), attempt, closure.function)
+        if isinstance(value, Tree):
+            raise Rejected("a step cannot return a workflow, sleep() or event(); await it in the durable function instead")
+        return encode(value, "result", SimpleNamespace(__binary__=True) if hasattr(getattr(parent.function, "function", parent.function), "__binary__") else None)
+
+    def start(attempt: Attempt) -> Any:
+        with attempt.watching(closure.function):
+            return closure.function()
+
+    if (result := _attempt(scheduler, call, run)) is not None:
+        scheduler.end(call, {"state": "finished", "result": result.decode()})
+
+
 def _document(tree: Tree[Any], call: LocalCall) -> Document:
     try:
         text = _signature.stored(tree.document, "the result", call.function)
@@ -110,6 +146,7 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
     key, method = call.key, call.function
     assert key is not None
     transaction, state, cached = Transaction(method.cls, key[1]), scheduler.states.get(key), scheduler.activations.pop(key, None)
+    transaction.commits_answers = not is_readonly(method)
 
     def run(attempt: Attempt) -> tuple[Activation, bytes, str]:
         _scope.current.set(transaction)
@@ -135,15 +172,19 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         return
     activation, result, text = returned
     changes = json.loads(text or "{}")
-    children = [scheduler.child(call, request) for request in changes.get("requests", ())]
-    if rejected := next((child for child in children if isinstance(child, dict)), None):
+    requests = changes.get("requests", ())
+    children = {request["number"]: scheduler.child(call, request) for request in requests if "event" not in request}
+    if rejected := next((child for child in children.values() if isinstance(child, dict)), None):
         scheduler.fail(call, rejected)
         return
     scheduler.activations[key] = activation
     scheduler.commit(call, changes)
-    for child in children:
-        assert isinstance(child, LocalCall)
-        scheduler.send(child)
+    sent = {number: child for number, child in children.items() if isinstance(child, LocalCall)}
+    for request in requests:
+        if "event" in request:
+            _answers.send(scheduler, call, request, sent)
+        else:
+            scheduler.send(sent[request["number"]])
     scheduler.end(call, {"state": "finished", "result": result.decode()})
 
 

@@ -85,6 +85,16 @@ class Scheduler:
             if not self.run_until(call, once):
                 raise self.why_stuck(call)
 
+    def items(self, call: LocalCall, offset: int) -> Json:
+        """Lets time pass until a call has ended, or has items from an offset on. Raises Refused if it is stuck."""
+        with self.lock, self._blocked_on(call):
+            for _ in range(_MAX_TIMERS):
+                if call.outcome is not None or len(call.items) > offset or not self.run_until(call, once=True):
+                    break
+            if call.outcome is None and len(call.items) <= offset:
+                raise self.why_stuck(call)
+            return {"items": call.items[offset:], "ended": call.outcome is not None}
+
     def advance(self, micros: int) -> None:
         with self.lock:
             until = self.now + micros
@@ -105,14 +115,11 @@ class Scheduler:
                     self._fire()
                     self._drain(len(self._running), late=True)
 
-    def answer(self, call: LocalCall, event: str, answer: Json) -> None:
+    @contextlib.contextmanager
+    def answering(self) -> Iterator[None]:
+        """Holds the lock while a test sends answers, and then runs the calls that they have woken."""
         with self.lock:
-            if call.outcome is not None and self._has_injected_cancellation:
-                return  # the answer could as well have arrived just before the call's end
-            if call.outcome is not None or not is_durable(call.function):
-                raise Refused(f"call {call.id} {'does not run a durable function' if call.outcome is None else 'has completed'}, so it cannot receive events")
-            call.answers.setdefault(event, deque()).append({"kind": "event", "event": event, "time": self.now, **answer})
-            self.offer(call)
+            yield
             self._drain(len(self._running))
 
     def cancel(self, call: LocalCall, reason: str, force: bool) -> bool:
@@ -167,8 +174,10 @@ class Scheduler:
 
     def child(self, parent: LocalCall, request: Json) -> LocalCall | Json:
         """Returns the call for a request of a method or turn, or the failure that rejects it."""
+        if request["kind"] == "step":
+            return self._step(parent, request["target"], request.get("policy", {}))
         *positional, named = request["args"]
-        fields: Json = {"delay": request.get("delay", 0), "notBefore": request.get("not_before", 0)}
+        fields: Json = {"delay": request.get("delay", 0), "notBefore": request.get("not_before", 0), "tags": request.get("tags", ())}
         try:
             if request["kind"] == "call":
                 fields.update(request_for(request["target"], positional, named))
@@ -179,6 +188,19 @@ class Scheduler:
             return self._create(fields, parent.depth, parent)
         except (NotFound, Refused) as error:
             return {"type": "no_socket" if isinstance(error, NotFound) else "invalid", "message": str(error)}
+
+    def _step(self, parent: LocalCall, name: str, policy: Json) -> LocalCall | Json:
+        """Returns the call for a durable function's step."""
+        options = _policies.from_api(policy)
+        try:
+            _check.check_policy(options)
+        except Refused as error:
+            return {"type": "invalid", "message": str(error)}
+        call = self.new_call({"socket": f"{parent.socket}/{name}"}, parent.depth, parent)
+        call.socket, call.step_name = parent.socket, name
+        if self.plan is not None:
+            call.policy = _policies.merged({}, options)
+        return call
 
     def start_step(self, workflow: LocalCall, request: Json, path: str, scopes: tuple[Scope, ...]) -> LocalCall:
         step = self._create(request, len(self._running) if self.plan is None else workflow.depth, workflow, is_step=True)
@@ -355,7 +377,14 @@ class Scheduler:
     def unlocked(self, call: LocalCall, run: Callable[[], T]) -> T:
         """Runs a call's user code."""
         variables = {"FLOW_CALL": call.id, "FLOW_TRACKING": call.tracking, "FLOW_SOCKET": call.socket, "FLOW_ATTEMPT": str(call.attempts or 1)}
-        fields = {"flowparent": call.workflow_id(), "path": call.path or "", "tries": call.tries, "crashes": call.crashes, "maxRetries": call.policy.get("retries", 0)}
+        fields = {
+            "flowparent": call.workflow_id(),
+            "path": call.path or "",
+            "stepName": call.step_name,
+            "tries": call.tries,
+            "crashes": call.crashes,
+            "maxRetries": call.policy.get("retries", 0),
+        }
         context = copy_context()
         context.run(_scope.current.set, None)
         context.run(_local.set, {**variables, **{name: str(value) for name, value in fields.items()}})
@@ -404,6 +433,7 @@ class Scheduler:
 
     def end(self, call: LocalCall, outcome: Json) -> None:
         call.outcome, call.awaits = {"id": call.id, "attempts": call.attempts or 1, "artifacts": json.dumps(call.artifacts), **kind_of(call), **outcome}, []
+        self.fail_asks(call)
         if call in (mailbox := self._mailbox_of(call)):
             held = mailbox[0] is call
             mailbox.remove(call)
@@ -424,7 +454,7 @@ class Scheduler:
             self.bury(call)
 
     def bury(self, call: LocalCall) -> None:
-        if call.outcome is not None and call.outcome["state"] == "failed":
+        if call.outcome is not None and call.outcome["state"] == "failed" and not call.step_name and not call.is_ask:
             self.dead_letters.append(remote_error(call.outcome["error"], call.outcome))
 
     # Actors
@@ -461,6 +491,20 @@ class Scheduler:
             call.received.append({"time": self.now, **received, "number": len(call.received) + 1})
             call.inputs.append(call.received[-1])
             self.schedule(call)
+
+    def accept(self, call: LocalCall, event: str, answer: Json) -> None:
+        if call.outcome is not None and self._has_injected_cancellation:
+            return  # the answer could as well have arrived just before the call's end
+        if call.outcome is not None or not is_durable(call.function):
+            raise Refused(f"call {call.id} {'does not run a durable function' if call.outcome is None else 'has completed'}, so it cannot receive events")
+        call.answers.setdefault(event, deque()).append({"kind": "event", "event": event, "time": self.now, **answer})
+        self.offer(call)
+
+    def fail_asks(self, call: LocalCall) -> None:
+        asks, call.asks = call.asks, {}
+        for ask in asks.values():
+            if ask.outcome is None:
+                self.fail(ask, {"type": "unanswered", "message": "the call ended before it replied"})
 
     def offer(self, call: LocalCall) -> None:
         """Delivers one answer to each open wait that has one."""

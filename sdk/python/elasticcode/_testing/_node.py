@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import re
+import secrets
 import shutil
 import socket
 import subprocess
@@ -18,6 +19,7 @@ from .._transport import _client
 from ..errors import FlowError, NotFound, Unreachable
 
 _TIMEOUT = 60.0  # seconds for a node to start, and to stop
+_PORTS = range(10_000, 32_000, 3)  # an outgoing connection could take a higher port before the node listens on it
 
 
 class Node:
@@ -33,10 +35,14 @@ class Node:
         """Runs a flowcli command against this node, and returns its output. Raises `FlowError` if the command fails."""
         return self._run(_program("flowcli"), *map(str, arguments))
 
-    def spawn(self, module: str | ModuleType, *options: str, directory: str | os.PathLike[str] = ".") -> None:
-        """Deploys a module from a directory, including uncommitted changes. `options` are passed to `flowcli spawn`."""
-        module = module if isinstance(module, str) else module.__name__
-        source, store = Path(directory).resolve(), self.directory / "code" / module
+    def spawn(self, module: str | ModuleType | None = None, *options: str, directory: str | os.PathLike[str] = ".") -> None:
+        """Deploys a module from a directory, including uncommitted changes. `options` are passed to `flowcli spawn`.
+
+        If `module` is `None`, the directory's `pyproject.toml` selects the code, such as an app or a Django project.
+        """
+        module = module.__name__ if isinstance(module, ModuleType) else module
+        source = Path(directory).resolve()
+        store = self.directory / "code" / (module or source.name)
         store.mkdir(parents=True, exist_ok=True)
         settings = ("user.name=test", "user.email=test@localhost", "commit.gpgSign=false", f"core.hooksPath={os.devnull}")
         git = ["git", "-C", str(source), f"--git-dir={store / '.git'}", f"--work-tree={source}", *(word for s in settings for word in ("-c", s))]
@@ -45,7 +51,41 @@ class Node:
         (store / "ignored").write_text("\n".join(["__pycache__", "node_modules", self.directory.name, *environments]), "utf-8")
         self._run(*git, "-c", f"core.excludesFile={store / 'ignored'}", "add", "--all")
         self._run(*git, "commit", "--quiet", "--allow-empty", "--message=test")
-        self.flowcli("spawn", "--gitrepo", store.as_uri(), "--module", module, "--prune", *options)
+        self.flowcli("spawn", "--gitrepo", store.as_uri(), *(("--module", module) if module else ()), "--prune", *options)
+
+    @contextlib.contextmanager
+    def worker_node(self, *options: str, scheduler: str = "default") -> Iterator[str]:
+        """Returns a context manager that runs a worker node in the pool of an existing scheduler, and yields its name.
+
+        `options` are passed to `flow-node`.
+        """
+        home = Path(tempfile.mkdtemp(prefix="worker-", dir=self.directory))
+        name, token, log = home.name, home / "token", home / "node.log"
+        token.write_text(self.flowcli("add", "join-token", name, "--scheduler", scheduler), "utf-8")
+        gossip = int(self.address.rpartition(":")[2]) + 2
+        with self._process(home, _free_ports(), "--role=worker", f"--name={name}", f"--join=127.0.0.1:{gossip}", f"--join-token={token}", *options) as process:
+            until = time.monotonic() + _TIMEOUT
+            while not self._is_up(name):
+                if process.poll() is not None or time.monotonic() > until:
+                    raise Unreachable(f"the worker node did not join: {log.read_text('utf-8', 'replace').strip()}")
+                time.sleep(0.1)
+            yield name
+
+    def _is_up(self, name: str) -> bool:
+        with contextlib.closing(_client.Network(self.address, anonymous=True)) as network:
+            nodes = network.ask("Objects/GetNetwork", {}, patience=_TIMEOUT)["nodes"]
+        return any(each["name"] == name and each.get("status") == "up" for each in nodes)
+
+    @contextlib.contextmanager
+    def _process(self, home: Path, port: int, *options: str) -> Iterator[subprocess.Popen[bytes]]:
+        """Runs flow-node with its data and its log in `home`."""
+        command = [_program("flow-node"), f"--data={home}/data", f"--runtime={home}/run", f"--port={port}", "--stop-grace=1ms", *options]
+        with (home / "node.log").open("wb") as output:
+            process = subprocess.Popen(command, env=self._environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        try:
+            yield process
+        finally:
+            _stop(process)
 
     def _run(self, *command: str) -> str:
         done = subprocess.run(command, env={**self._environment, "FLOW_API": self.address}, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8", errors="replace")
@@ -64,10 +104,7 @@ def node(*modules: str | ModuleType, directory: str | os.PathLike[str] = ".", po
     """
     with tempfile.TemporaryDirectory(prefix="elasticcode-") as temporary, contextlib.ExitStack() as undo:
         made, log = Node(Path(temporary)), Path(temporary, "node.log")
-        command = [_program("flow-node"), f"--data={temporary}/data", f"--runtime={temporary}/run", f"--port={port or _free_ports()}", "--stop-grace=1ms"]
-        with log.open("wb") as output:
-            process = subprocess.Popen(command, env=made._environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
-        undo.callback(_stop, process)
+        process = undo.enter_context(made._process(made.directory, port or _free_ports()))
         made.address = _address(process, log)
         network = _client.Network(made.address, anonymous=True)
         undo.callback(network.close)
@@ -91,10 +128,11 @@ def _program(name: str) -> str:
 def _free_ports() -> int:
     """Returns the first of three consecutive free ports. The default ports are left for the user's own node."""
     for _ in range(100):
-        with contextlib.ExitStack() as held, contextlib.suppress(OSError, OverflowError):
-            first: int = held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1]
-            for port in (first + 1, first + 2):
+        first = secrets.choice(_PORTS)  # a test may have seeded the module random
+        with contextlib.ExitStack() as held, contextlib.suppress(OSError):
+            for port in range(first, first + 3):
                 held.enter_context(socket.create_server(("127.0.0.1", port)))
+                held.enter_context(socket.socket(type=socket.SOCK_DGRAM)).bind(("127.0.0.1", port))
             return first
     raise Unreachable("cannot find three consecutive free ports on 127.0.0.1")
 

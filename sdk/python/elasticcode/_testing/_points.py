@@ -17,6 +17,7 @@ from types import CodeType, FrameType
 from typing import Any, Callable, NamedTuple
 
 _RETURNS = {dis.opmap[name] for name in ("RETURN_VALUE", "RETURN_CONST") if name in dis.opmap}
+_WITH = {dis.opmap[name] for name in ("SETUP_WITH", "BEFORE_WITH") if name in dis.opmap}
 _COMPREHENSIONS = ("<listcomp>", "<setcomp>", "<dictcomp>", "<genexpr>")
 
 
@@ -62,12 +63,17 @@ def watching(function: Any, reach: Callable[[Position], None]) -> Iterator[None]
             frame = frame.f_back
         return frame is not None and frame.f_code is body
 
+    def returned_to(frame: FrameType, callee: str) -> None:
+        # An exception just after __enter__ would skip __exit__, and leave a lock or a transaction open for later runs.
+        if callee not in ("__enter__", "__aenter__") and frame.f_code.co_code[frame.f_lasti] not in _WITH:
+            reach(Position(frame.f_code, frame.f_lasti, frame.f_lineno, callee))
+
     def profile(frame: FrameType, event: str, argument: Any) -> None:
         if event == "c_return":
             if is_watched(frame):
-                reach(Position(frame.f_code, frame.f_lasti, frame.f_lineno, argument.__name__))
+                returned_to(frame, argument.__name__)
         elif event == "return" and (caller := frame.f_back) is not None and is_watched(caller) and _has_returned(frame):
-            reach(Position(caller.f_code, caller.f_lasti, caller.f_lineno, frame.f_code.co_name))
+            returned_to(caller, frame.f_code.co_name)
 
     before, collects = sys.getprofile(), gc.isenabled()
     gc.disable()  # a finalizer would look like a call of the function, at a position that differs between runs

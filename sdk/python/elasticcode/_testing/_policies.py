@@ -25,6 +25,12 @@ def merged(settings: Mapping[str, Any], own: Mapping[str, Any]) -> Json:
     return {**declared, **own, "no_retry": [*names, *own.get("no_retry", ())]}
 
 
+def from_api(policy: Mapping[str, Any]) -> Json:
+    """Converts a StepPolicy to the options that a user writes."""
+    durations = {name: policy[field] / 1000 for name, field in (("retry_delay", "retrydelay"), ("timelimit", "timelimit")) if field in policy}
+    return {**durations, **{name: policy[field] for name, field in (("retries", "retries"), ("no_retry", "noRetry")) if field in policy}}
+
+
 def retry_delay(policy: Mapping[str, Any], tries: int, failure: Json) -> int | None:
     """Returns the milliseconds until a failed attempt is retried, without jitter, or None if the call fails."""
     if tries > policy.get("retries", 0) or _matches(failure, policy["no_retry"]):

@@ -46,6 +46,7 @@ class LocalCall:
         self.waits_for: list[LocalCall] = []  # the children that it awaits, its open steps, or the call that it blocks on
         self.deadline = 0
         self.every = 0  # of a reminder, in milliseconds
+        self.is_ask = False  # only a reply completes it
         # Of a plain function or method:
         self.policy: Json = {}  # applies only in a crash test
         self.attempts = 0
@@ -64,6 +65,8 @@ class LocalCall:
         self.path: str | None = None
         self.scopes: tuple[Scope, ...] = ()  # outermost first
         self.stuck = False  # nothing that could happen would end it
+        # Of a durable function's step:
+        self.step_name = ""
         # Of a durable call:
         self.execution: CheckedExecution | None = None
         self.children: dict[int, LocalCall] = {}  # of this round, by request number
@@ -72,6 +75,7 @@ class LocalCall:
         self.received: list[Json] = []  # in this round
         self.answers: dict[str, deque[Json]] = {}  # that no turn has awaited yet
         self.awaits: list[Json] = []
+        self.asks: dict[str, LocalCall] = {}  # to which it has not replied, by ID
         self.cancelling = False
         self.stalled = ""
 
@@ -89,6 +93,8 @@ class LocalCall:
     def __str__(self) -> str:
         if not self.socket:
             return "a workflow"
+        if self.step_name:
+            return f"the step {self.step_name} of {self.socket}"
         positional, named = arguments_of(self.request, json.loads)
         text = ", ".join([*map(_shown, positional), *(f"{name}={_shown(value)}" for name, value in named.items())])
         return f"{self.socket}({text if len(text) <= _MAX_SHOWN else text[: _MAX_SHOWN - 1] + '…'})"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Mapping
 from typing import Any, Callable
 
@@ -28,6 +29,19 @@ def routes(function: Callable[..., Any]) -> list[str]:
     """Returns which of the parameters plugs and output a function has."""
     takes = _signature(function)
     return [] if takes is None else _of_worker(takes)
+
+
+def tables(function: Any) -> dict[str, int]:
+    """Returns the parameters that convert=True converts to pandas DataFrames, as Tasks/GetEdition does."""
+    if "__converts__" not in getattr(function, "__dict__", ()):
+        return {}
+    takes = inspect.signature(function)
+    given = [p for p in takes.parameters.values() if p.name not in _of_worker(takes)]
+    return {
+        p.name: -1 if p.kind is p.KEYWORD_ONLY else position
+        for position, p in enumerate(given)
+        if p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD) and re.search(r"(?<![\w.])(pd\.|pandas\.[\w.]*)?DataFrame\b", str(p.annotation))
+    }
 
 
 def _bind(takes: inspect.Signature, args: list[Any], named: Mapping[str, Any]) -> inspect.BoundArguments:

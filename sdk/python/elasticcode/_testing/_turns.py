@@ -14,12 +14,14 @@ from typing import Any
 from .._durable._replay import VERSION, CheckedExecution, Ending, Program
 from .._durable._turn_loop import Stall
 from .._values import _codec
-from . import _injection, _signature
+from . import _answers, _injection, _signature
 from ._failures import Stalled, failure_of
 from ._local_calls import Scheduler
 from ._payloads import Json, encode, store
 from ._records import LocalCall
 from ._threads import outside_loop
+
+_compact = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 
 def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
@@ -44,6 +46,7 @@ def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
         actor_id,
         tuple(_signature.routes(function)),
         _signature.types(function, method).check_result,
+        describe=failure_of,
     )
     seed = os.urandom(16).hex() if scheduler.plan is None else scheduler.plan.random_hex(call.name)
     return CheckedExecution(program, seed, VERSION)
@@ -61,8 +64,10 @@ def run_turn(scheduler: Scheduler, call: LocalCall) -> None:
         outside_loop(execution.discard)
         raise Stalled(call.stalled) from None
     changes = json.loads(ending.changes)
+    call.items += map(_compact, changes.get("items", ()))
     for request in changes.get("requests", ()):
         _request(scheduler, call, request)
+    _answers.reply(scheduler, call, changes.get("replies", ()))
     scheduler.set_timer(call, changes.get("deadline", 0))
     if ending.state != "suspended":
         _end_round(scheduler, call, ending, changes)
@@ -79,6 +84,9 @@ def _request(scheduler: Scheduler, call: LocalCall, request: Json) -> None:
     if request["kind"] == "cancel":
         if request["of"] in call.children:
             scheduler.stop(call.children[request["of"]], "", False)
+        return
+    if "event" in request:
+        _answers.send(scheduler, call, request, call.children)
         return
     child = scheduler.child(call, request)
     if isinstance(child, dict):

@@ -174,6 +174,10 @@ class Here(Network):
         """Runs a call or a workflow to its end, and returns what Tasks/Result would."""
         raise NotImplementedError
 
+    def _tables(self, socket: str) -> Mapping[str, int]:
+        """Returns the tables of Tasks/GetEdition."""
+        return {}
+
 
 def is_legacy(network: Network) -> bool:
     """Reports whether a node of the network recently lacked Tasks/Send and Tasks/Wait."""

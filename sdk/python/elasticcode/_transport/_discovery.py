@@ -14,6 +14,8 @@ from ..errors import Refused, Unreachable
 
 def addresses(given: str | None = None) -> list[str]:
     """Returns the given addresses, or else those in FLOW_API, or else those of this user's local nodes."""
+    if os.environ.get("FLOW_ONLY_API"):  # flowcli is running a recorded call, which must not reach a network
+        given = None
     text = given or os.environ.get("FLOW_API", "")
     if text:
         return [_normal(part) for part in text.replace(",", " ").split()]

@@ -7,7 +7,8 @@ the editions differ for a value.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple
 from weakref import WeakKeyDictionary
 
 from .._values import _edition
@@ -16,31 +17,50 @@ from . import _client
 
 _LIFETIME = 60.0  # seconds for which an answer is cached
 _MAX_CACHED = 10_000  # sockets of one network
-_cache: WeakKeyDictionary[_client.Network, dict[str, tuple[int, float]]] = WeakKeyDictionary()  # with the time of expiry
+
+
+class _Answer(NamedTuple):
+    edition: int
+    tables: Mapping[str, int]
+    expiry: float = 0.0
+
+
+_FIRST = _Answer(1, {})
+_cache: WeakKeyDictionary[_client.Network, dict[str, _Answer]] = WeakKeyDictionary()
 
 
 def of(socket: str, network: _client.Network | None = None, patience: float = _client.RETRY_TIMEOUT) -> int:
     """Returns a socket's edition. A worker and testing.local use their own."""
     if own := network.edition if isinstance(network, _client.Here) else _edition.own():
         return own
-    network = network or _client.current()
+    return _ask(socket, network or _client.current(), patience).edition
+
+
+def tables(socket: str, patience: float) -> Mapping[str, int]:
+    """Returns the parameters that a function of edition 1 converts to DataFrames, with their positions."""
+    network = _client.current()
+    return network._tables(socket) if isinstance(network, _client.Here) else _ask(socket, network, patience).tables
+
+
+def _ask(socket: str, network: _client.Network, patience: float) -> _Answer:
     known = _cache.setdefault(network, {})
-    edition, expiry = known.get(socket, (0, 0.0))
-    if edition and time.monotonic() < expiry:
-        return edition
+    answer = known.get(socket)
+    if answer and time.monotonic() < answer.expiry:
+        return answer
     try:
-        edition = int(network.ask("Tasks/GetEdition", {"socket": socket}, patience=0 if edition else patience).get("edition", 1))
+        response = network.ask("Tasks/GetEdition", {"socket": socket}, patience=0 if answer else patience)
+        answer = _Answer(int(response.get("edition", 1)), response.get("tables", {}))
     except _client.Unsupported:
-        edition = 1
+        answer = _FIRST
     except (NotFound, Denied):  # the call itself reports these
-        return edition or 1
+        return answer or _FIRST
     except Unreachable:
-        if not edition:
+        if not answer:
             raise
     if len(known) >= _MAX_CACHED:
         known.clear()
-    known[socket] = edition, time.monotonic() + _LIFETIME
-    return edition
+    known[socket] = answer._replace(expiry=time.monotonic() + _LIFETIME)
+    return answer
 
 
 def of_any(sockets: Iterable[str], network: _client.Network | None = None) -> int:
@@ -52,5 +72,5 @@ def cached(socket: str) -> int:
     """Returns a socket's edition if that needs no request, and otherwise 0."""
     if own := _edition.own():
         return own
-    edition, expiry = _cache.get(_client._network, {}).get(socket, (0, 0.0)) if _client._network else (0, 0.0)
-    return edition if time.monotonic() < expiry else 0
+    answer = _cache.get(_client._network, {}).get(socket) if _client._network else None
+    return answer.edition if answer and time.monotonic() < answer.expiry else 0

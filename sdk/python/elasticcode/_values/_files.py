@@ -12,6 +12,7 @@ import stat
 import sys
 import time
 from binascii import a2b_base64
+from contextvars import ContextVar
 from pathlib import Path
 
 from . import _formats
@@ -28,11 +29,16 @@ CHUNK = 1 << 20  # bytes that are copied at a time
 _MAX_NAME = 255  # bytes
 _SECRETS = "worker-*/.secrets"  # the node puts secret files in the working directory of a function
 
+# In a step, reads the blobs that the durable function has received.
+step_source: ContextVar[Source | None] = ContextVar("step_source", default=None)
+
 
 class Source:
     """Reads the content of blobs. This base class is for durable functions, which cannot read stored blobs."""
 
     def open(self, handle: Handle) -> BinaryIO:
+        if (source := step_source.get()) is not None:
+            return source.open(handle)
         raise ValueError("a durable function cannot read a stored blob (a file or large binary value); pass the blob to a task that reads it")
 
     def is_available(self, handle: Handle) -> bool:
@@ -357,6 +363,6 @@ def _process_directory(pid: int) -> str:
         if os.getpid() == pid:  # a forked child inherits this handler
             shutil.rmtree(path, ignore_errors=True)
 
-    path = tempfile.mkdtemp(prefix="elasticcode-")
+    path = tempfile.mkdtemp(prefix=TEMPORARY)
     atexit.register(remove)
     return path

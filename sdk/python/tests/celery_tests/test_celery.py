@@ -166,19 +166,24 @@ class Tasks(unittest.TestCase):
         self.assertEqual(shop.sleeps.apply_async([True], soft_time_limit=0.5).get(TIMEOUT), "soft")
         self.assertRaises(exceptions.TimeLimitExceeded, shop.sleeps.apply_async(time_limit=0.2).get, TIMEOUT)
 
+    def fails_once_at_its_time_limit(self, send, message=""):
+        for _ in range(20):  # on a busy machine, the limit can expire before the task records its start
+            result = send()
+            self.assertRaisesRegex(exceptions.TimeLimitExceeded, message, result.get, TIMEOUT)
+            file = running.events / f"began-{result.id}"
+            if starts := file.exists() and file.read_text():
+                break
+        self.assertEqual(starts, ".")
+
     def test_a_task_in_c_code_fails_once_at_its_time_limit(self):
-        result = shop.stuck_in_c.delay()
-        self.assertRaises(exceptions.TimeLimitExceeded, result.get, TIMEOUT)
-        self.assertEqual((running.events / f"began-{result.id}").read_text(), ".")
+        self.fails_once_at_its_time_limit(shop.stuck_in_c.delay)
 
     def test_time_limits_do_not_use_the_alarm(self):
         self.assertRaises(exceptions.SoftTimeLimitExceeded, shop.uses_alarm.delay().get, TIMEOUT)
 
     def test_a_time_limit_of_flow_fails_the_task(self):
         running.node.flowcli("update", "socket", "mail.shop.sleeps", "--timelimit", "1s")
-        result = shop.sleeps.apply_async(queue="mail")
-        self.assertRaisesRegex(exceptions.TimeLimitExceeded, "time limit of 1s", result.get, TIMEOUT)
-        self.assertEqual((running.events / f"began-{result.id}").read_text(), ".")
+        self.fails_once_at_its_time_limit(lambda: shop.sleeps.apply_async(queue="mail"), "time limit of 1s")
 
     def test_a_worker_above_its_memory_limit_is_replaced_after_its_task(self):
         ready = (running.events / "worker_ready").read_text()

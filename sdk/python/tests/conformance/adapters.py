@@ -300,6 +300,7 @@ class Schedule(Adapter):
 ADAPTERS: dict[str, Callable[[Network], Adapter]] = {
     **{name: partial(Python, send=getattr(sending, name), how=name) for name in ("enqueue", "aenqueue", "submit")},
     "options": partial(Python, send=sending.submit_or_enqueue, how="run"),
+    "closure": partial(Python, send=sending.submit, how="closure"),
     "local": Local,
     "typescript": TypeScript,
     "go": Go,

@@ -164,6 +164,8 @@ def access(case: Case) -> None:
         until("a reason for the stall", lambda: stalled.stalled)
     else:
         case.adapter.value(result.id)
+        if case.target == "steps":  # its item is the ID of its step, which has the rest
+            result = Result(next(result.items()))
         equal("the progress", result.progress.message, "halfway")
         equal("the artifacts", list(result.artifacts), ["note.txt"])
     if case.target == "generator":
@@ -238,7 +240,7 @@ def failure(case: Case) -> None:
     call = case.call(do="fail")
     options, failed = call["options"], case.send(call)
     tries = 1 if "no_retry" in options or isinstance(case.adapter, Celery) else 1 + options.get("retries", 1)
-    if case.target == "durable":
+    if case.target in ("durable", "steps"):
         tries = 0  # its exception is its outcome, and not a failed attempt
     tags = [f"{name}={value}" for name, value in options.get("tags", {}).items()]
 

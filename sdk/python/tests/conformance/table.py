@@ -12,6 +12,7 @@ TARGETS = {
     "batched": "batched",
     "generator": "generator",
     "durable": "resumable",
+    "steps": "stepped",
     "actor": "Account.method",
     "keyed": "keyed",
     "gated": "gated",
@@ -53,6 +54,7 @@ SPELLINGS = [
     *_with_and_without("API", "api", _TAGGED_POLICY),
     *_with_and_without("Child of an actor", "actor child", _TAGGED_POLICY),
     *_with_and_without("Child of a durable function", "durable child", _TAGGED_POLICY),
+    Spelling("Call from a durable function's `step()`", "closure"),
     *_with_and_without("Step", "step", _POLICY),
     *_with_and_without("Element of a map", "element", _POLICY),
     Spelling("Step of a child workflow", "child step"),
@@ -99,6 +101,7 @@ _STEPS = {"step", "element", "child step"}
 _INSIDE = {"actor child", "durable child", *_STEPS}
 _ALL = {*_PYTHON, *_REMOTE, *_INSIDE, "plug", "schedule"}
 _NEEDS_A_NODE = _skip({"local"}, "This check needs a real node.")
+_LIKE_A_FUNCTION = _skip({"closure"}, "A closure sends calls like a plain function, so the rows for Python apply.")
 _DELAYED = {"delay", "at"}
 _WRAPPER = {"Previous Python package, with a policy"}
 _WRAPPED = "This package sends a call with a policy as a workflow of one step, and returns the workflow's ID. Upgrade the package."
@@ -112,6 +115,7 @@ _IMPOSSIBLE = [
 # The first rule that matches a cell declares it.
 RULES = {
     "once": [
+        _LIKE_A_FUNCTION,
         Rule({"local"}),
         _gap(_WRAPPER, _WRAPPED),
         Rule(_INSIDE, Expected(error="Refused")),
@@ -119,6 +123,7 @@ RULES = {
         Rule(_PYTHON | _REMOTE),
     ],
     "order": [
+        _LIKE_A_FUNCTION,
         Rule({"local"}, targets={"actor"}),
         _NEEDS_A_NODE,
         _gap(_WRAPPER, _WRAPPED),
@@ -128,6 +133,7 @@ RULES = {
         Rule(_PYTHON | _REMOTE | _INSIDE),
     ],
     "limits": [
+        _LIKE_A_FUNCTION,
         _NEEDS_A_NODE,
         _gap(_WRAPPER, _WRAPPED, {"keyed"}),
         _skip(_DELAYED, "The limits do not reject a delayed call."),
@@ -135,9 +141,10 @@ RULES = {
         _skip({"plug", "schedule"}, "A plug or schedule has no caller that could receive an error."),
         Rule(_PYTHON | _REMOTE | _INSIDE),
     ],
-    "access": [_NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
-    "code": [_NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
+    "access": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
+    "code": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED), Rule(_ALL)],
     "cancellation": [
+        _LIKE_A_FUNCTION,
         _NEEDS_A_NODE,
         Rule({"durable child", "celery", *_STEPS}),
         _skip(_ALL, "Cancelling a plain function replaces its worker, which is too slow to repeat for every client.", _except("async", "batched", "durable")),
@@ -147,11 +154,12 @@ RULES = {
         Rule({"local"}, targets={"actor"}),
         _NEEDS_A_NODE,
         _skip({*_REMOTE, "plug", "schedule", "actor child"}, "This check needs a function that sends the call and waits for it."),
-        _skip(_ALL, "Only actors and functions with a limit per key hold a key.", _except("actor", "keyed")),
-        Rule(_PYTHON | _INSIDE),
+        _skip({*_ALL, "closure"}, "Only actors and functions with a limit per key hold a key.", _except("actor", "keyed")),
+        Rule({*_PYTHON, *_INSIDE, "closure"}),
     ],
-    "failure": [_NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED, _except("durable")), Rule(_ALL)],
+    "failure": [_LIKE_A_FUNCTION, _NEEDS_A_NODE, _gap(_WRAPPER, _WRAPPED, _except("durable", "steps")), Rule(_ALL)],
     "batching": [
+        _LIKE_A_FUNCTION,
         _NEEDS_A_NODE,
         _skip({"enqueue", "rest", "plug", "schedule"}, "The calls are not buffered."),
         _skip(_ALL, "Log entries are counted only for plain functions and actors.", _except("plain", "actor")),

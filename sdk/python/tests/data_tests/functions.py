@@ -3,12 +3,33 @@
 import mmap
 import tracemalloc
 
+import pandas as pd
+
 from elasticcode import Socket, actor, blob, durable, event, readonly, sleep, task, this_call
 
 
 @task(convert=True)
 def echo(value):
     return value
+
+
+@task(convert=True, binary=True)
+def tables(rows, table: pd.DataFrame, *, more: list[pd.DataFrame] = ()):
+    return [rows, table, *more]
+
+
+@task(convert=True)
+def index_of(table: pd.DataFrame):
+    return table.index.tolist()
+
+
+def forward_table(table):
+    return Socket(index_of)(table.copy())
+
+
+@durable
+async def submit_table():
+    return await Socket(index_of).submit(pd.DataFrame({"n": [1]}, index=["x"]))
 
 
 def kind(value):

@@ -15,6 +15,7 @@ import unittest
 import urllib.request
 from decimal import Decimal
 from pathlib import Path
+from unittest import mock
 
 import numpy as np
 import pandas as pd
@@ -61,7 +62,7 @@ STORED = [
 ]
 # Workers use the packages of this test, which saves installing them again.
 PACKAGES = f"import sys\nsys.path.append({str(Path(np.__file__).parents[1])!r})\n"
-MODULE = Path(functions.__file__).read_text() + PACKAGES
+MODULE = PACKAGES + Path(functions.__file__).read_text()
 SCRIPT = """
 const { blob, call } = require('elasticcode');
 exports.echo = (value) => value;
@@ -186,6 +187,25 @@ class Shared:
         self.assertEqual(echo(pd.DataFrame({"a": [1, math.nan]})), [{"a": 1}, {"a": None}])
         for table in blob(pd.DataFrame({"a": [1]})), pl.DataFrame({"a": [1]}):
             self.assertEqual(echo.map(table).run(), [{"a": 1}])
+
+    def test_a_converted_table_arrives_equal_without_blob(self):
+        dated = pd.DataFrame({"day": [dt.date(2020, 3, 29)]})
+        for table in FRAME, LARGE_FRAME, dated, pd.DataFrame({0: [1]}), pd.DataFrame({"a": [1, 2], "b": ["x", "y"]}):
+            rows, first, second = Socket("functions.tables")(dated, table, more=[table])
+            self.assertEqual(rows, [{"day": "2020-03-29"}])
+            self.same(first, table)
+            self.same(second, table)
+        index_of, labelled = Socket("functions.index_of"), pd.DataFrame({"n": [1]}, index=["x"])
+        self.assertEqual([index_of(table=labelled), index_of.options(retries=1).enqueue(labelled).get(), *index_of.stream([labelled])], [["x"]] * 3)
+        self.assertEqual(Socket("functions.forward_table")(blob(labelled)), ["x"])
+        self.assertRaisesRegex(Refused, "column mixed", index_of, pd.DataFrame({"mixed": [1, "a"]}, index=["x", "y"]))
+
+    def test_a_converted_table_stays_json_where_a_blob_would_break_its_caller(self):
+        index_of = Socket("functions.index_of")
+        self.assertEqual(index_of(pd.DataFrame({"mixed": [1, "a"]})), [0, 1])
+        self.assertEqual(Socket("functions.submit_table")(), [0])
+        with mock.patch("importlib.util.find_spec", return_value=None), self.assertWarnsRegex(UserWarning, "install pyarrow"):
+            self.assertEqual(index_of(pd.DataFrame({"n": [1]}, index=["x"])), [0])
 
     def test_unsupported_values_name_the_cause(self):
         for value, cause in (

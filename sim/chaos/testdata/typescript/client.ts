@@ -84,4 +84,18 @@ async function stateful() {
   assert.equal(await shop.Stock.get("undone").hold.run(0), 2);
 }
 
-functions().then(handles).then(workflows).then(stateful).then(() => console.log("passed"));
+async function scheduled() {
+  const { schedules } = shop.price;
+  await schedules.set("tokyo", { cron: "0 9 29 2 *", timezone: "Asia/Tokyo", args: [10, { vat: 1 }] });
+  assert.equal((await schedules.pause("tokyo")).paused, true);
+  const period = { since: new Date("2020-01-01"), until: new Date("2025-01-01") };
+  assert.deepEqual([await schedules.backfill("tokyo", period), await schedules.backfill("tokyo", period)], [2, 0]);
+  const listed = [];
+  for await (const { name, args, kwargs } of schedules.list()) listed.push([name, args, kwargs]);
+  assert.deepEqual(listed, [["tokyo", [10], { vat: 1 }]]);
+  await schedules.delete("tokyo");
+  await assert.rejects(schedules.get("tokyo"), NotFound);
+  assert.deepEqual((await shop.Cart.get("ada").add.schedules.set("tea", { interval: "300d", args: ["tea"] })).args, ["ada", "tea"]);
+}
+
+functions().then(handles).then(workflows).then(stateful).then(scheduled).then(() => console.log("passed"));

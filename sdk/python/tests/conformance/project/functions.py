@@ -13,7 +13,7 @@ import sending
 from sending import Call
 
 import elasticcode
-from elasticcode import FlowError, RemoteError, Socket, actor, durable, event, sleep, task, this_call
+from elasticcode import FlowError, RemoteError, Socket, actor, durable, event, sleep, step, task, this_call
 
 VERSION = 0  # each deployment replaces the number
 
@@ -118,6 +118,15 @@ async def resumable(job: Job, note: Any = None) -> Any:
     return _finish(job)
 
 
+@durable
+async def stepped(job: Job, note: Any = None) -> Job:
+    async def act() -> Job:
+        this_call().emit(this_call().id)
+        return await _act_async(job)
+
+    return await step("act", act)
+
+
 @actor
 class Account:
     def __init__(self) -> None:
@@ -172,6 +181,8 @@ def _send(how: str, calls: list[Call]) -> list[Any]:
 
 
 def _start(how: str, call: Call) -> Any:
+    if how == "closure":
+        return step("call", lambda: blocking("run", call))
     return _sibling("blocking").submit(how, call) if how in _BLOCKING else _send(how, [call])[0]
 
 

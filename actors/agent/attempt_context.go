@@ -1,0 +1,36 @@
+package agent
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// Attempt identifies the attempt for which a worker node's agent reads or stores values. Servers allow
+// such transfers only for calls that the node is running.
+type Attempt struct {
+	Call   messages.CallID
+	Number uint32
+	ledger *ledger
+}
+
+type attemptKey struct{}
+
+// AttemptOf returns the attempt in a context that a worker node's agent has passed to Values or Blobs.
+func AttemptOf(ctx context.Context) (Attempt, bool) {
+	a, ok := ctx.Value(attemptKey{}).(Attempt)
+	return a, ok
+}
+
+// AfterEnd calls f in a new goroutine once the attempt's outcome is committed or abandoned.
+func (a Attempt) AfterEnd(f func()) {
+	context.AfterFunc(a.ledger.lifetimeOf(attempt{a.Call, a.Number}).held, f)
+}
+
+// withAttempt returns a context for AttemptOf. A server's agent has no need for one.
+func (s *seat) withAttempt(ctx context.Context, a attempt) context.Context {
+	if !s.outcomes.serverResolves {
+		return ctx
+	}
+	return context.WithValue(ctx, attemptKey{}, Attempt{a.call, a.number, s.ledger})
+}

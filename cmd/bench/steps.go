@@ -1,0 +1,97 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	stepsName = "steps and items"
+
+	// stepRounds is how often each side of a comparison runs. The median is reported.
+	stepRounds = 5
+	toolCalls  = 100
+	// itemsPerStep multiplies -steps, because an item is much cheaper than a step.
+	itemsPerStep = 200
+)
+
+// stepLoads compares the steps of durable functions with children, and their items with a generator's.
+func stepLoads(ctx context.Context, o options, dir string, r *Report) error {
+	if !o.wants(stepsName) {
+		return nil
+	}
+	w, err := startStateful(ctx, o, filepath.Join(dir, "steps"))
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	for _, function := range []string{"empty_children", "empty_steps", "yielded_items", "emitted_items", "tool_calls"} {
+		socket := &messages.Socket{Processor: "stateful", Queue: "bench", Function: function}
+		if _, err := w.clients[0].Create(ctx, &messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: "stateful." + function, Enabled: true, Spec: &messages.Object_Socket{Socket: socket}}); err != nil {
+			return err
+		}
+	}
+
+	child, step, err := w.medianSeconds(ctx, "empty_children", "empty_steps", o.steps)
+	if err != nil {
+		return err
+	}
+	r.addResource(1, "latency of an empty child", 1000*child/float64(o.steps), "ms")
+	addRatio(r, "latency of an empty step / an empty child", step, child)
+
+	yielded, emitted, err := w.medianSeconds(ctx, "yielded_items", "emitted_items", itemsPerStep*o.steps)
+	if err != nil {
+		return err
+	}
+	r.addResource(1, "items of a generator", itemsPerStep*float64(o.steps)/yielded, "per second")
+	addRatio(r, "rate of a step's items / a generator's", yielded, emitted)
+
+	var sizes [2]float64
+	for i := range sizes {
+		if sizes[i], err = w.journalSize(ctx, (i+1)*toolCalls); err != nil {
+			return err
+		}
+	}
+	r.addResource(1, fmt.Sprintf("journal of %d tool calls", toolCalls), sizes[0]/1024, "KiB")
+	addRatio(r, fmt.Sprintf("journal of %d tool calls / %d", 2*toolCalls, toolCalls), sizes[1], sizes[0])
+	return nil
+}
+
+// medianSeconds runs two functions in turn, after a warm-up, and returns the median duration of each.
+func (w *network) medianSeconds(ctx context.Context, first, second string, argument int) (_, _ float64, err error) {
+	var took [2][]float64
+	for round := -1; round < stepRounds; round++ {
+		for i, function := range [...]string{first, second} {
+			began := time.Now()
+			if err := w.finishes(ctx, &messages.RunRequest{Socket: "stateful." + function}, argument); err != nil {
+				return 0, 0, err
+			}
+			if round >= 0 {
+				took[i] = append(took[i], time.Since(began).Seconds())
+			}
+		}
+	}
+	slices.Sort(took[0])
+	slices.Sort(took[1])
+	return took[0][stepRounds/2], took[1][stepRounds/2], nil
+}
+
+// journalSize returns the bytes of the journal of an agent that calls a number of tools.
+func (w *network) journalSize(ctx context.Context, tools int) (float64, error) {
+	data := strconv.Itoa(tools)
+	call, err := w.clients[0].Call(ctx, &messages.RunRequest{Socket: "stateful.tool_calls", Data: &data})
+	if err != nil {
+		return 0, err
+	}
+	if call.GetState() != "finished" {
+		return 0, fmt.Errorf("call %s is %s: %v", call.GetId(), call.GetState(), call.GetError())
+	}
+	journal, err := w.clients[0].Journal(ctx, &messages.GetJournalRequest{Id: call.Id, Rows: -1})
+	return float64(journal.GetSize()), err
+}

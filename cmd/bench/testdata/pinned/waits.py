@@ -1,0 +1,6 @@
+import asyncio
+
+
+async def unpinned(number: int) -> int:
+    await asyncio.sleep(0.01)
+    return number

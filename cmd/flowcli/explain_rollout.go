@@ -1,0 +1,67 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+)
+
+// rolloutLines describes a processor's canary and lock.
+func (s *diagnosis) rolloutLines() (lines [][2]string) {
+	add := func(name, format string, args ...any) {
+		lines = append(lines, [2]string{name, fmt.Sprintf(format, args...)})
+	}
+	p := s.processor.GetProcessor()
+	for _, f := range s.canary.GetFunctions() {
+		add("canary", "%s: %d of %s failed, and %d of %d on the old commit", f.Function, f.NewFailures, counted(int64(f.NewCalls), "call"), f.OldFailures, f.OldCalls)
+	}
+	if added := p.CanaryRun.GetAdded(); len(added) > 0 {
+		add("canary", "new, and not compared: %s", strings.Join(added, ", "))
+	}
+	if p.CanaryRun.GetState() == messages.CanaryRunning {
+		add("verdict", "%s", s.promotion())
+	} else if pinned := s.canary.GetPinned(); pinned > 0 {
+		add("pinned", "%s to the new commit", counted(int64(pinned), "unfinished call"))
+	}
+	if p.Lock != "" {
+		add("locked", "by %s: %s", cmp.Or(p.LockedBy, "an anonymous user"), p.Lock)
+	}
+	return lines
+}
+
+// promotion says what a running canary needs to be promoted.
+func (s *diagnosis) promotion() string {
+	p := s.processor.GetProcessor()
+	_, duration, _ := messages.ParseCanary(p.Canary) // the network has validated it
+	text := "promotion at " + clock(time.UnixMicro(p.CanaryRun.Started).Add(duration).UnixMicro()) + " at the earliest"
+	if calls := s.canary.Calls(); calls < messages.MinCanaryCalls {
+		text += ", after " + counted(int64(messages.MinCanaryCalls-calls), "more canary call")
+	}
+	if p.Lock != "" {
+		text += ", once the processor is unlocked"
+	}
+	return text
+}
+
+// rolloutMembers is rolloutLines for structured output. It omits what the processor does not have.
+func (s *diagnosis) rolloutMembers() (members document.Object) {
+	p := s.processor.GetProcessor()
+	if run := p.CanaryRun; run != nil {
+		functions := []document.Object{}
+		for _, f := range s.canary.GetFunctions() {
+			functions = append(functions, document.Object{{Name: "function", Value: f.Function},
+				{Name: "new_calls", Value: int64(f.NewCalls)}, {Name: "new_failures", Value: int64(f.NewFailures)},
+				{Name: "old_calls", Value: int64(f.OldCalls)}, {Name: "old_failures", Value: int64(f.OldFailures)}})
+		}
+		members = append(members, document.Member{Name: "canary", Value: document.Object{{Name: "state", Value: run.State}, {Name: "reason", Value: orNull(run.Reason)},
+			{Name: "functions", Value: functions}, {Name: "added", Value: append([]string{}, run.Added...)}, {Name: "pinned", Value: int64(s.canary.GetPinned())}}})
+	}
+	if p.Lock != "" {
+		members = append(members, document.Member{Name: "lock", Value: document.Object{{Name: "reason", Value: p.Lock}, {Name: "user", Value: orNull(p.LockedBy)}}})
+	}
+	return members
+}

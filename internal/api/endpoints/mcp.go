@@ -1,0 +1,129 @@
+package endpoints
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// This file serves an endpoint's functions as the tools of a stateless MCP server
+// (https://modelcontextprotocol.io/specification). No tool answers events, so that a model cannot
+// approve its own action.
+const (
+	resultTool = "flow-result"
+	cancelTool = "flow-cancel"
+
+	maxMCPRequest = 4 << 20
+)
+
+// isMCP reports whether a request for an endpoint's own path comes from an MCP client. Such a client
+// sends messages with POST, and may ask for a stream of notifications with GET.
+func isMCP(r *http.Request) bool {
+	return r.Method == http.MethodPost && wantsEvents(r) || r.Method == http.MethodGet && acceptsOnly(r, eventStream)
+}
+
+// serveMCP handles one request with a server that has only the caller's tools.
+func (s *Service) serveMCP(w http.ResponseWriter, r *http.Request, e *endpoint) {
+	if who := s.ask(r, "Access/WhoAmI", &messages.WhoAmIRequest{}); who.status != http.StatusOK {
+		who.pass(w)
+		return
+	}
+	server := mcp.NewServer(&mcp.Implementation{Name: "flow", Title: e.path, Version: messages.Version}, &mcp.ServerOptions{
+		Capabilities: &mcp.ServerCapabilities{Tools: &mcp.ToolCapabilities{}},
+		SetCacheable: func(_ context.Context, _ mcp.Request, c *mcp.Cacheable) { c.CacheScope = "private" },
+	})
+	(&toolbox{service: s, request: r, endpoint: e}).addTo(server)
+	mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return server }, &mcp.StreamableHTTPOptions{
+		Stateless:           true,
+		MaxRequestBodyBytes: maxMCPRequest,
+		// The node has checked the host and the origin. The SDK's check would reject names from --host.
+		DisableLocalhostProtection: true,
+	}).ServeHTTP(w, r)
+}
+
+// toolbox runs the tools of one HTTP request, on behalf of its sender.
+type toolbox struct {
+	service  *Service
+	request  *http.Request
+	endpoint *endpoint
+}
+
+// notInToolName matches the characters that model providers reject in the name of a tool.
+var notInToolName = regexp.MustCompile(`[^A-Za-z0-9_-]`)
+
+func (t *toolbox) addTo(server *mcp.Server) {
+	taken, empty := map[string]bool{resultTool: true, cancelTool: true}, true
+	for _, f := range t.endpoint.functions {
+		name := notInToolName.ReplaceAllString(f.name, "-")
+		if taken[name] || slices.ContainsFunc(f.parameters, requiresFile) ||
+			!t.service.guard.May(t.request.Context(), messagesconnect.TasksRunProcedure, &messages.RunRequest{Socket: f.socket}) {
+			continue
+		}
+		taken[name], empty = true, false
+		tool := &mcp.Tool{Name: name, Description: f.doc, InputSchema: f.toolSchema()}
+		if f.kind == messages.FunctionKind_FUNCTION_READONLY_METHOD {
+			tool.Annotations = &mcp.ToolAnnotations{ReadOnlyHint: true}
+		}
+		server.AddTool(tool, func(ctx context.Context, m *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
+			return t.run(ctx, m, f), nil
+		})
+	}
+	if empty {
+		return
+	}
+	call := object{"type": "object", "required": []string{"call"}, "additionalProperties": false,
+		"properties": object{"call": object{"type": "string", "description": "The ID of the call."}}}
+	server.AddTool(&mcp.Tool{Name: resultTool, InputSchema: call, Annotations: &mcp.ToolAnnotations{ReadOnlyHint: true},
+		Description: "Waits for the result of a call that another tool reported as not completed. It can be used repeatedly."}, t.onCall(t.await))
+	server.AddTool(&mcp.Tool{Name: cancelTool, InputSchema: call,
+		Description: "Cancels a call that another tool reported as not completed."}, t.onCall(t.cancel))
+}
+
+// toolSchema describes the arguments that a model can pass. It prefers the task's own schema, which
+// also has the fields of classes.
+func (f function) toolSchema() object {
+	var schema object
+	if json.Unmarshal([]byte(f.inputSchema), &schema) != nil || schema["type"] != "object" {
+		schema = f.schema()
+	}
+	delete(schema, "x-returns")
+	delete(schema, "x-yields")
+	properties, _ := schema["properties"].(object)
+	maps.DeleteFunc(properties, func(name string, _ any) bool {
+		at := slices.IndexFunc(f.parameters, func(p *messages.Object) bool { return p.Name == name })
+		return at < 0 || takesOnlyFiles(f.parameters[at])
+	})
+	if names, ok := schema["required"].([]any); ok {
+		schema["required"] = slices.DeleteFunc(names, func(name any) bool { return properties[fmt.Sprint(name)] == nil })
+	}
+	return schema
+}
+
+// takesOnlyFiles reports whether a parameter accepts no value that a model could write, except null.
+func takesOnlyFiles(p *messages.Object) bool {
+	files := false
+	for _, name := range typesOf(p) {
+		if (types{strings.TrimRight(name, "[]")}).has("blob", "file", "bytes", "directory") {
+			files = true
+		} else if name != "null" {
+			return false
+		}
+	}
+	return files
+}
+
+func requiresFile(p *messages.Object) bool {
+	kind := p.GetArgument().GetKind()
+	return takesOnlyFiles(p) && !target.Optional(p.GetArgument()) && kind != messages.ArgumentKind_VAR_POSITIONAL && kind != messages.ArgumentKind_VAR_KEYWORD
+}

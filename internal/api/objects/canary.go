@@ -1,0 +1,21 @@
+package objects
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// canaryCounts returns the outcomes of calls since a processor's canary started. It returns nil if
+// there is no such canary, or if its partition does not respond.
+func (o *Service) canaryCounts(ctx context.Context, object *messages.Object) *messages.CanaryCounts {
+	p := object.GetProcessor()
+	if p.GetCanaryRun().GetId() == 0 {
+		return nil
+	}
+	response, err := o.queryLatest(ctx, &messages.QueryRequest{Group: p.Partition, Query: &messages.QueryRequest_Canary{Canary: &messages.CanaryQuery{Processor: object.Id}}})
+	if err != nil || response.Canary.GetId() != p.CanaryRun.Id {
+		return nil
+	}
+	return response.Canary
+}

@@ -1,0 +1,106 @@
+package continuous
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/elasticcode/flow/internal/archive"
+	"github.com/elasticcode/flow/internal/archive/backup"
+	"github.com/elasticcode/flow/internal/archive/bucket"
+	"github.com/elasticcode/flow/internal/blob"
+	"github.com/elasticcode/flow/messages"
+)
+
+// outcome is the result of a job.
+type outcome struct {
+	base bucket.Base // empty if the job pruned
+	err  error
+}
+
+// startJob writes a base or prunes in the background, if either is due. The log continues meanwhile,
+// because a base can take longer than the nodes retain log entries.
+func (w *Writer) startJob(ctx context.Context, to Destination) {
+	now, job := w.Now(), make(chan outcome, 1)
+	switch {
+	case w.job != nil || now.Before(w.retryAt):
+		return
+	case !w.restorable() || w.last.Time-w.base.Time >= baseInterval.Microseconds():
+		w.recent.clear()
+		base, previous := bucket.Base{Number: w.next, Time: now.UnixMicro()}, w.base
+		go func() { job <- outcome{base, w.writeBase(ctx, to, base, previous)} }()
+	case !now.Before(w.pruneAt):
+		go func() { job <- outcome{err: prune(ctx, to.Folder, now.Add(-to.Keep))} }()
+	default:
+		return
+	}
+	w.job = job
+}
+
+// Wait waits until the running job, if any, has finished.
+func (w *Writer) Wait() {
+	if w.job != nil {
+		w.finish(<-w.job)
+	}
+}
+
+func (w *Writer) finish(done outcome) {
+	w.job, w.jobError = nil, nil
+	switch s := w.status; {
+	case done.err != nil && done.base.Number == 0:
+		w.jobError, w.retryAt = fmt.Errorf("cannot delete old backups: %w", done.err), w.Now().Add(retryDelay)
+	case done.err != nil:
+		w.jobError, w.retryAt = fmt.Errorf("cannot write a base backup: %w", done.err), w.Now().Add(retryDelay)
+	case done.base.Number == 0:
+		w.pruneAt, w.synced = w.Now().Add(pruneInterval), false // this also finds deleted objects
+	default:
+		w.base, w.broken, w.unrecorded, w.pruneAt = done.base, false, true, time.Time{}
+		s.BaseAt, s.Position = done.base.Time, max(s.Position, done.base.Time)
+		if s.GapFrom > 0 && s.GapUntil == 0 && w.restorable() {
+			s.GapUntil = done.base.Time
+		}
+		w.Logger.Info("stored a base backup", "event", "backup_base", "started", bucket.Format(done.base.Time))
+	}
+}
+
+// writeBase runs concurrently with Step, so it must use only the Config.
+func (w *Writer) writeBase(ctx context.Context, to Destination, base, previous bucket.Base) error {
+	stored, err := reusableBlobs(ctx, to, previous)
+	if err != nil {
+		return err
+	}
+	source, err := w.Source(ctx)
+	if err != nil {
+		return err
+	}
+	source.Header.Began = base.Time
+	return to.Folder.Create(ctx, to.Folder.BaseKey(base), to.Recipients, func(object *bucket.Writer) error {
+		source.Sink = &sink{Destination: to, number: base.Number, has: func(h blob.Hash) bool { return stored[h] },
+			begin: func(h archive.Header, blobs []messages.Reference) error {
+				header := bucket.Header{Kind: bucket.KindBase, Network: h.Network, Former: h.Former, Time: h.Began}
+				for _, r := range blobs {
+					header.Blobs = append(header.Blobs, r.Hash)
+				}
+				return object.Begin(header)
+			}}
+		return backup.Write(ctx, source, nil, object)
+	})
+}
+
+// reusableBlobs returns the blobs that are stored for the current keys, and that even an earlier
+// leader's pruning does not delete.
+func reusableBlobs(ctx context.Context, to Destination, previous bucket.Base) (map[blob.Hash]bool, error) {
+	needed := retention{first: previous.Number, listed: map[blob.Hash]bool{}}
+	if previous.Number > 0 {
+		if err := needed.add(ctx, to.Folder, previous); err != nil && !bucket.Unusable(err) {
+			return nil, err
+		}
+	}
+	stored := map[blob.Hash]bool{}
+	err := to.Folder.Blobs(ctx, nil, func(b bucket.Blob) {
+		if b.KeyID == to.Recipients.ID && needed.keeps(b) {
+			stored[b.Hash] = true
+		}
+	})
+	return stored, err
+}

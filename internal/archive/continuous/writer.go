@@ -1,0 +1,192 @@
+// Package continuous keeps a network's backup in an S3 bucket up to date. It runs on the meta group's
+// leader. Package bucket defines the objects.
+package continuous
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/archive/backup"
+	"github.com/elasticcode/flow/internal/archive/bucket"
+	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	interval       = 2 * time.Second // between segments
+	baseInterval   = 24 * time.Hour
+	pruneInterval  = time.Hour
+	recordInterval = time.Minute      // between records of the position in the model
+	retryDelay     = 15 * time.Second // after a base or pruning has failed
+)
+
+// Destination is where and how a backup is stored.
+type Destination struct {
+	Folder     bucket.Folder
+	Recipients bucket.Recipients
+	Keep       time.Duration
+}
+
+// Config connects a Writer to its network.
+type Config struct {
+	// Destination returns the current settings. Only the credentials and Keep may change.
+	Destination func(context.Context) (Destination, error)
+	// Source returns the network to back up, with a header for the current time.
+	Source func(context.Context) (backup.Source, error)
+	// Record stores the status in the model.
+	Record func(context.Context, *messages.BackupStatus) error
+	Now    func() time.Time
+	Logger *slog.Logger
+}
+
+// Writer writes segments, and meanwhile runs one job at a time, which writes a base or prunes. Only
+// Status is safe for concurrent use.
+type Writer struct {
+	Config
+	status    *messages.BackupStatus
+	published atomic.Pointer[messages.BackupStatus]
+
+	synced bool          // whether the next three fields match the bucket
+	next   uint64        // the number of the log's next object
+	last   bucket.Header // of the log's last object; empty if it is unreadable
+	base   bucket.Base   // the latest one
+	broken bool          // an object after the base is missing
+	recent recentBlobs
+
+	job      chan outcome // nil if no job is running
+	jobError error
+	retryAt  time.Time
+	pruneAt  time.Time
+
+	unrecorded bool // the model lacks a change of the status
+	recordedAt time.Time
+}
+
+// New returns a writer that continues from the recorded status.
+func New(c Config, recorded *messages.BackupStatus) *Writer {
+	w := &Writer{Config: c, status: proto.CloneOf(recorded)}
+	w.published.Store(proto.CloneOf(recorded))
+	return w
+}
+
+// Status returns the backup's progress, without its lag.
+func (w *Writer) Status() *messages.BackupStatus { return proto.CloneOf(w.published.Load()) }
+
+// Run writes the backup until ctx is cancelled.
+func (w *Writer) Run(ctx context.Context) {
+	for ; ctx.Err() == nil; wake.After(ctx, interval) {
+		w.Step(ctx)
+	}
+	w.Wait()
+}
+
+// Step brings the log up to date, and starts a job if one is due.
+func (w *Writer) Step(ctx context.Context) {
+	select {
+	case done := <-w.job:
+		w.finish(done)
+	default:
+	}
+	err := w.write(ctx)
+	if errors.Is(err, bucket.ErrTaken) { // by an earlier leader, by a retried request or by a claim
+		w.synced = false
+		err = w.write(ctx)
+	}
+	if ctx.Err() == nil {
+		w.report(ctx, err)
+	}
+}
+
+func (w *Writer) write(ctx context.Context) error {
+	to, err := w.Destination(ctx)
+	if err != nil {
+		return err
+	}
+	if !w.synced {
+		if err := w.sync(ctx, to.Folder); err != nil {
+			return err
+		}
+	}
+	if w.last.Kind == bucket.KindClaim {
+		w.status.SupersededBy, w.unrecorded = w.last.Successor, true
+		return nil
+	}
+	if err := w.extendLog(ctx, to); err != nil {
+		return err
+	}
+	w.startJob(ctx, to)
+	return nil
+}
+
+// sync finds the end of the log.
+func (w *Writer) sync(ctx context.Context, f bucket.Folder) error {
+	bases, err := f.Bases(ctx)
+	if err != nil {
+		return err
+	}
+	base := bucket.Latest(bases, time.Time{})
+	first := max(base.Number, 1)
+	numbers, last, err := f.Tail(ctx, first-1)
+	if bucket.Unusable(err) {
+		w.Logger.Warn("cannot continue the backup's log", "event", "backup_failed", "error", err)
+		last = bucket.Header{}
+	} else if err != nil {
+		return err
+	}
+	next := first
+	if len(numbers) > 0 {
+		next = numbers[len(numbers)-1] + 1
+	}
+	present := slices.DeleteFunc(numbers, func(n uint64) bool { return n < first })
+	w.broken = uint64(len(present)) < next-first || last.Base.Number > base.Number
+	w.synced, w.next, w.last, w.base = true, next, last, base
+	w.recent.clear()
+	return nil
+}
+
+// restorable reports whether a restore reaches the end of the log with the current keys.
+func (w *Writer) restorable() bool {
+	return w.status.BaseAt > 0 && w.base.Number > w.last.Start && !w.broken
+}
+
+// report updates the status after a step, and records it if that is due.
+func (w *Writer) report(ctx context.Context, err error) {
+	s := w.status
+	if w.synced && !w.restorable() && s.Position > 0 && (s.GapFrom == 0 || s.GapUntil > 0) && s.SupersededBy == "" {
+		s.GapFrom, s.GapUntil, w.unrecorded = s.Position, 0, true
+		w.Logger.Warn("the backup has a gap until a new base backup is stored", "event", "backup_gap", "from", bucket.Format(s.GapFrom))
+	}
+	if w.unrecorded {
+		if failed := w.Record(ctx, s); failed != nil {
+			err = cmp.Or(err, failed)
+		} else {
+			w.unrecorded, w.recordedAt = false, w.Now()
+		}
+	}
+	switch {
+	case err != nil || w.jobError != nil && !w.restorable():
+		s.State = messages.BackupFailing
+	case w.restorable():
+		s.State = messages.BackupCurrent
+	default:
+		s.State = messages.BackupStarting
+	}
+	failed := s.Problem != ""
+	if s.Problem = ""; cmp.Or(err, w.jobError) != nil {
+		s.Problem = cmp.Or(err, w.jobError).Error()
+	}
+	switch {
+	case s.Problem != "" && !failed:
+		w.Logger.Warn("cannot write the backup", "event", "backup_failed", "error", s.Problem)
+	case s.Problem == "" && failed:
+		w.Logger.Info("the backup has resumed", "event", "backup_resumed")
+	}
+	w.published.Store(proto.CloneOf(s))
+}

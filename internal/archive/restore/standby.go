@@ -1,0 +1,292 @@
+package restore
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/elasticcode/flow/cluster/identity"
+	"github.com/elasticcode/flow/internal/archive/bucket"
+	"github.com/elasticcode/flow/internal/discovery"
+	"github.com/elasticcode/flow/messages"
+)
+
+// The files in a standby's directory, besides the blobs.
+const (
+	lockFile      = "lock"
+	progressFile  = "progress"
+	successorFile = "successor" // the new network's ID, with which a repeated promotion recognizes its claim
+	statePrefix   = "state-"
+)
+
+const (
+	saveInterval  = 10 * time.Second
+	sweepInterval = 10 * time.Minute
+	// maxClaims limits how often a promotion tries to take the next number before the primary does.
+	maxClaims = 100
+)
+
+// Standby is a copy of a network that keeps applying the network's backup, until it is promoted. It is
+// stored in a subdirectory of the future data directory.
+type Standby struct {
+	local        bucketCopy
+	lock         *os.File
+	saved, swept time.Time
+}
+
+// OpenStandby opens or creates a standby in o.Dir. If r has no store, the standby must exist, and can
+// only be promoted.
+func (r Remote) OpenStandby(ctx context.Context, o Options) (_ *Standby, err error) {
+	if err := checkEmpty(o.Dir, identity.StandbyDir); err != nil {
+		return nil, err
+	}
+	s := &Standby{local: bucketCopy{Remote: r, options: o, root: filepath.Join(o.Dir, identity.StandbyDir), standby: true}}
+	c := &s.local
+	if err := os.MkdirAll(c.root, 0o700); err != nil {
+		return nil, err
+	}
+	var locked bool
+	if s.lock, locked, err = discovery.Lock(filepath.Join(c.root, lockFile)); err != nil {
+		return nil, err
+	} else if !locked {
+		return nil, messages.Errorf(messages.Conflict, "open standby", o.Dir, "the standby is still running (%s)", discovery.Holder(filepath.Join(c.root, lockFile))).WithHint("stop it first")
+	}
+	if err = c.reopen(); err == nil {
+		err = c.locate(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+// reopen opens the saved states, if there are any, and deletes those of an interrupted load.
+func (c *bucketCopy) reopen() error {
+	saved, err := os.ReadFile(filepath.Join(c.root, progressFile))
+	if err == nil {
+		err = json.Unmarshal(saved, &c.progress)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("cannot read the standby's progress: %w", err)
+	}
+	states, err := fs.Glob(os.DirFS(c.root), statePrefix+"*")
+	for _, name := range states {
+		if name != c.State {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(c.root, name)))
+		}
+	}
+	if err = errors.Join(err, c.openBlobs()); err != nil || c.State == "" {
+		return err
+	}
+	if err := c.open(); err != nil {
+		return err
+	}
+	for _, g := range c.b.groups {
+		g.machine = machineOf(g.id)
+		if g.replica, err = c.b.store.Reopen(g.id, 1, g.machine); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// locate finds the folder of the standby's network.
+func (c *bucketCopy) locate(ctx context.Context) (err error) {
+	switch {
+	case c.Store == nil && c.State == "":
+		return messages.Errorf(messages.NotFound, "promote the standby", c.options.Dir, "the directory has no standby")
+	case c.Store == nil:
+	case c.State == "":
+		c.folder, err = bucket.Choose(ctx, c.Store, c.options.At)
+	default:
+		c.folder, err = bucket.Find(ctx, c.Store, c.Header.Network)
+	}
+	return err
+}
+
+// save makes a standby's states durable, and then records its progress. After a crash, the states can be
+// ahead of the progress, which is harmless because applied entries are skipped.
+func (c *bucketCopy) save() error {
+	if !c.standby {
+		return nil
+	}
+	for _, g := range c.b.groups {
+		if err := g.replica.Save(); err != nil {
+			return err
+		}
+	}
+	saved, err := json.Marshal(c.progress)
+	if err != nil {
+		return err
+	}
+	return c.writeFile(progressFile, saved)
+}
+
+// forget deletes a standby's progress, before its states stop being those of the backup.
+func (c *bucketCopy) forget() error {
+	if !c.standby {
+		return nil
+	}
+	c.standby = false
+	return errors.Join(os.Remove(filepath.Join(c.root, progressFile)), syncDir(c.root))
+}
+
+// writeFile replaces a file atomically and durably.
+func (c *bucketCopy) writeFile(name string, data []byte) error {
+	path := filepath.Join(c.root, name)
+	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return errors.Join(os.Rename(f.Name(), path), syncDir(c.root))
+}
+
+// Close saves and closes the standby. It deletes a standby that has never had any data.
+func (s *Standby) Close() (err error) {
+	defer s.lock.Close()
+	c := &s.local
+	switch {
+	case c.State == "" && !fileExists(filepath.Join(c.root, successorFile)):
+		return os.RemoveAll(c.root)
+	case c.b != nil && c.b.complete() == nil && c.options.At.IsZero():
+		err = c.save()
+	}
+	return errors.Join(err, c.close())
+}
+
+func fileExists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// StandbyStatus describes a standby after an update.
+type StandbyStatus struct {
+	Network  string    // the name; empty until a base is loaded
+	Position time.Time // the standby has everything that was acknowledged before this time
+	Waiting  bool      // the log has a gap, and the next base is not stored yet
+	Warnings []string  // since the last update
+}
+
+// Update applies the objects that have appeared. After an error of kind Conflict, it cannot succeed.
+func (s *Standby) Update(ctx context.Context) (StandbyStatus, error) {
+	c := &s.local
+	err := s.update(ctx)
+	status := StandbyStatus{Network: c.Header.Name, Position: time.UnixMicro(c.Position), Waiting: c.gap, Warnings: c.warnings}
+	c.warnings = nil
+	return status, err
+}
+
+func (s *Standby) update(ctx context.Context) error {
+	c := &s.local
+	if c.eager = true; c.State == "" {
+		if err := c.start(ctx); err != nil {
+			return err
+		}
+	}
+	if err := c.catchUp(ctx); err != nil {
+		return err
+	}
+	if c.claim.Kind != "" {
+		return errClaimed(c.claim)
+	}
+	now := c.options.now()
+	if now.Sub(s.saved) < saveInterval {
+		return nil
+	}
+	if err := c.save(); err != nil {
+		return err
+	}
+	if s.saved = now; now.Sub(s.swept) < sweepInterval {
+		return nil
+	}
+	if _, err := c.completeBlobs(ctx); err != nil { // a promotion that failed has not fetched them
+		return err
+	}
+	s.swept = now
+	return c.sweepBlobs()
+}
+
+func errClaimed(claim bucket.Header) error {
+	return messages.Errorf(messages.Conflict, "follow network", claim.Network, "a standby was already promoted at %s, as network %s", bucket.Format(claim.Time), claim.Successor).
+		WithHint("to follow the new network, start again with an empty directory; to restore the old one, omit --follow and --promote")
+}
+
+// Promote turns the standby into the data directory of a new network. First it claims the next number
+// of the log, which stops the old network's backup and pauses that network. Without a store, it uses
+// what the standby has, and claims nothing.
+func (s *Standby) Promote(ctx context.Context) (r Restored, err error) {
+	c := &s.local
+	if r.Network, err = c.successor(); err != nil {
+		return r, err
+	}
+	if c.Store != nil {
+		r.LostBlobs, err = c.completeAndClaim(ctx, r.Network)
+	} else if err = c.b.fit(); err != nil {
+		err = messages.Errorf(messages.Conflict, "promote the standby", c.options.Dir, "the standby was killed while it applied an object, so it needs the bucket")
+	} else {
+		r.LostBlobs, err = c.completeBlobs(ctx)
+	}
+	if err != nil {
+		return r, err
+	}
+	return c.finish(r)
+}
+
+func (c *bucketCopy) successor() (string, error) {
+	id, err := os.ReadFile(filepath.Join(c.root, successorFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return uuid.NewString(), nil
+	}
+	return string(id), err
+}
+
+// completeAndClaim completes the copy before the claim, so that a damaged object does not pause a
+// working network. It then applies what the network has written in between.
+func (c *bucketCopy) completeAndClaim(ctx context.Context, successor string) (LostBlobs, error) {
+	if c.State == "" || !c.options.At.IsZero() {
+		if err := c.start(ctx); err != nil {
+			return LostBlobs{}, err
+		}
+	}
+	if _, err := c.complete(ctx); err != nil {
+		return LostBlobs{}, err
+	}
+	if err := c.writeFile(successorFile, []byte(successor)); err != nil {
+		return LostBlobs{}, err
+	}
+	if err := c.claimLog(ctx, successor); err != nil {
+		return LostBlobs{}, err
+	}
+	return c.complete(ctx)
+}
+
+func (c *bucketCopy) claimLog(ctx context.Context, successor string) (err error) {
+	for range maxClaims {
+		numbers, last, failed := c.folder.Tail(ctx, c.Next-1)
+		switch {
+		case failed != nil && !bucket.Unusable(failed):
+			return failed
+		case last.Kind == bucket.KindClaim && last.Successor == successor:
+			return nil
+		case last.Kind == bucket.KindClaim:
+			return errClaimed(last)
+		}
+		claim := bucket.Header{Kind: bucket.KindClaim, Network: c.Header.Network, Former: c.Header.Former, Time: c.options.now().UnixMicro(), Base: last.Base, Successor: successor}
+		if err = c.folder.Mark(ctx, slices.Max(append(numbers, c.Next-1))+1, claim); !errors.Is(err, bucket.ErrTaken) {
+			break
+		}
+	}
+	return err
+}

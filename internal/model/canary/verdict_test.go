@@ -1,0 +1,90 @@
+package canary
+
+import (
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func outcomes(newFailures, newCalls, oldFailures, oldCalls uint64) *messages.CanaryFunction {
+	return &messages.CanaryFunction{Function: "f", NewFailures: newFailures, NewCalls: newCalls, OldFailures: oldFailures, OldCalls: oldCalls}
+}
+
+func TestFisherMatchesExactValues(t *testing.T) {
+	for _, c := range []struct {
+		f    *messages.CanaryFunction
+		want float64
+	}{
+		{outcomes(4, 4, 0, 4), 1.0 / 70},
+		{outcomes(3, 4, 1, 4), 17.0 / 70},
+		{outcomes(4, 4, 0, 36), 1.0 / 91390},
+		{outcomes(9, 10, 3, 14), 3731.0 / 2704156},
+	} {
+		if got := fisher(c.f); math.Abs(got/c.want-1) > 1e-9 {
+			t.Errorf("%v: p = %g, want %g", c.f, got, c.want)
+		}
+	}
+}
+
+func TestVerdict(t *testing.T) {
+	started := time.UnixMicro(1_000_000)
+	for name, c := range map[string]struct {
+		f       *messages.CanaryFunction
+		elapsed time.Duration
+		lock    string
+		want    string
+	}{
+		"three failures can be chance":      {outcomes(3, 3, 0, 27), time.Hour, "", "wait"},
+		"four cannot":                       {outcomes(4, 4, 0, 36), 0, "", "reject"},
+		"a lock does not prevent rejection": {outcomes(4, 4, 0, 36), 0, "sale", "reject"},
+		"a certain but small rise":          {outcomes(140_000, 1e6, 900_000, 9e6), time.Minute, "", "promote"},
+		"both commits always fail":          {outcomes(50, 50, 450, 450), time.Minute, "", "promote"},
+		"too early":                         {outcomes(0, 50, 0, 450), time.Minute - 1, "", "wait"},
+		"too few calls":                     {outcomes(0, 49, 0, 450), time.Hour, "", "wait"},
+		"locked":                            {outcomes(0, 50, 0, 450), time.Hour, "sale", "wait"},
+	} {
+		o := &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{
+			Canary: "10%,1m", Lock: c.lock, CanaryRun: &messages.CanaryRun{Id: 7, Started: started.UnixMicro()}}}}
+		counts := &messages.CanaryCounts{Id: 7, Functions: []*messages.CanaryFunction{c.f}, Pinned: 3}
+		got, verdict := "promote", Decide(o, counts, started.Add(c.elapsed))
+		if verdict == nil {
+			got = "wait"
+		} else if strings.HasSuffix(verdict.Rejection, "pinned to the rejected commit: 3") {
+			got = "reject"
+		}
+		if got != c.want {
+			t.Errorf("%s: %s (%v), want %s", name, got, verdict, c.want)
+		}
+		if counts.Id = 6; Decide(o, counts, started.Add(c.elapsed)) != nil {
+			t.Errorf("%s: the counts of an earlier canary led to a verdict", name)
+		}
+	}
+}
+
+// The test is repeated after every 20 calls, as it is by the leader.
+func TestHealthyCommitsAreRarelyRejected(t *testing.T) {
+	rng, rejected := rand.New(rand.NewPCG(1, 2)), 0
+	for trial := range 1000 {
+		f, rate := outcomes(0, 0, 0, 0), []float64{0.001, 0.01, 0.05, 0.3}[trial%4]
+		for call := 1; call <= 6000; call++ {
+			calls, failures := &f.OldCalls, &f.OldFailures
+			if rng.IntN(10) == 0 {
+				calls, failures = &f.NewCalls, &f.NewFailures
+			}
+			if *calls++; rng.Float64() < rate {
+				*failures++
+			}
+			if call%20 == 0 && isWorse(f) {
+				rejected++
+				break
+			}
+		}
+	}
+	if rejected > 2 {
+		t.Errorf("%d of 1000 healthy commits were rejected", rejected)
+	}
+}

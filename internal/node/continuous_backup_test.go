@@ -1,0 +1,100 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/elasticcode/flow/internal/archive/restore"
+	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
+	"github.com/elasticcode/flow/messages"
+)
+
+func (b *backedUp) configure(n *messages.Network, fields ...string) error {
+	for i := range fields {
+		fields[i] = "network.backup_" + fields[i]
+	}
+	_, err := b.client.Update(b.t.Context(), &messages.UpdateRequest{Kind: messages.Kind_KIND_NETWORK, Name: "flow", Fields: fields, Object: &messages.Object{Spec: &messages.Object_Network{Network: n}}})
+	return err
+}
+
+func (b *backedUp) settings() *messages.Network {
+	_, err := b.client.Create(b.t.Context(), &messages.Object{Kind: messages.Kind_KIND_SECRET, Name: "S3", Spec: &messages.Object_Secret{Secret: &messages.Secret{Value: s3test.SecretKey}}})
+	b.must(err)
+	return &messages.Network{BackupTo: b.store.Address("flow"), BackupSecret: "S3", BackupRecipients: []string{b.key.Recipient().String()}}
+}
+
+func TestUnusableBackupSettingsAreRejected(t *testing.T) {
+	b := newBackedUp(t, 1)
+	good := b.settings()
+	for want, n := range map[string]*messages.Network{
+		"must be encrypted":  {BackupTo: good.BackupTo},
+		"age public key":     {BackupTo: good.BackupTo, BackupRecipients: []string{b.key.String()}},
+		"recipient 2 is not": {BackupTo: good.BackupTo, BackupRecipients: []string{good.BackupRecipients[0], "age1typo"}},
+		"s3://BUCKET/PREFIX": {BackupTo: "/backup", BackupRecipients: good.BackupRecipients},
+		"between one hour":   {BackupKeep: 7000},
+		"secret":             {BackupSecret: "absent"},
+		"InvalidAccessKeyId": {BackupTo: good.BackupTo, BackupRecipients: good.BackupRecipients},
+		"NoSuchBucket":       {BackupTo: strings.Replace(good.BackupTo, "/bucket/", "/other/", 1), BackupSecret: "S3", BackupRecipients: good.BackupRecipients},
+	} {
+		if err := b.configure(n, "to", "secret", "recipients", "keep"); !strings.Contains(fmt.Sprint(err), want) || strings.Contains(fmt.Sprint(err), b.key.String()) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	b.store.SetOverride(func(r *http.Request) int { r.Header.Del("If-None-Match"); return 0 })
+	wantError(t, b.configure(good, "to", "secret", "recipients"), messages.Invalid, "does not support conditional writes")
+	if left := b.store.Keys(""); len(left) > 0 {
+		t.Errorf("the checks left %v", left)
+	}
+}
+
+func TestNetworkBacksItselfUpUntilAStandbyIsPromoted(t *testing.T) {
+	t.Parallel()
+	b, ctx := newBackedUp(t, 2), t.Context()
+	b.must(b.configure(b.settings(), "to", "secret", "recipients"))
+	reports := func(state string) {
+		t.Helper()
+		now := time.Now().UnixMicro()
+		for _, n := range b.nodes {
+			b.until("the backup to be "+state, func() bool {
+				s := n.backupStatus(ctx)
+				return s.GetState() == state && (state != messages.BackupCurrent || s.Position >= now)
+			})
+		}
+	}
+	createQueue(t, b.nodes[0], "first")
+	reports(messages.BackupCurrent)
+	_, err := b.client.Delete(ctx, messages.Kind_KIND_SECRET, "S3", true)
+	wantError(t, err, messages.Conflict, "continuous backup")
+
+	// A new key gets a new base, which the old key cannot read.
+	old := b.remote()
+	b.key, err = age.GenerateX25519Identity() //nolint:staticcheck // age-keygen creates such keys
+	b.must(errors.Join(err, b.configure(&messages.Network{BackupRecipients: []string{b.key.Recipient().String()}}, "recipients")))
+	reports(messages.BackupCurrent)
+	_, err = old.Restore(ctx, restore.Options{Dir: t.TempDir()})
+	wantError(t, err, messages.Denied, "wrong key")
+
+	dir := t.TempDir()
+	promoted, err := b.promote(b.remote(), restore.Options{Dir: dir})
+	b.must(err)
+	reports(messages.BackupSuperseded)
+	if info, err := b.client.Network(ctx); !info.GetPaused() || info.Backup.SupersededBy != promoted.Network {
+		t.Errorf("the old network reports %v: %v", info, err)
+	}
+	_, err = b.client.Resume(ctx)
+	wantError(t, err, messages.Conflict, promoted.Network)
+	b.must(b.configure(&messages.Network{}, "to"))
+	_, err = b.client.Resume(ctx)
+	b.must(err)
+
+	successor := startOn(t, dir, "first")
+	if s := successor.nodes[0].backupStatus(ctx); s.GetState() != messages.BackupHeld || successor.nodes[0].archiver.Load() != nil {
+		t.Errorf("the paused successor reports %v", s)
+	}
+}

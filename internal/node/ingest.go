@@ -1,0 +1,137 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/api/spread"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/broker"
+	"github.com/elasticcode/flow/internal/ingest"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// sourceReader runs a partition's sources while this node leads the partition.
+type sourceReader struct {
+	leaderTask
+	runner *ingest.Runner
+}
+
+func newSourceReader(n *Node, rep *replica) *sourceReader {
+	r := ingest.NewRunner(sourceNetwork{n, rep}, rep.ID(), n.log.With("partition", rep.ID()))
+	return &sourceReader{leaderTask{node: n, run: r.Run}, r}
+}
+
+func (r *sourceReader) reports(view kv.View) (all []*messages.SourceReport) {
+	for _, s := range r.runner.Statuses(view) {
+		s.Report.Node = r.node.name()
+		all = append(all, s.Report)
+	}
+	return all
+}
+
+// sourceNetwork adapts a node and one of its replicas for package ingest.
+type sourceNetwork struct {
+	node *Node
+	rep  *replica
+}
+
+func (s sourceNetwork) Model(read func(kv.View)) error {
+	return localModel{s.node}.View(s.node.stopping, func(view kv.View, _ uint64) error { read(view); return nil })
+}
+
+func (s sourceNetwork) Changed() <-chan struct{} { return localModel{s.node}.Changed() }
+
+func (s sourceNetwork) State(read func(kv.View)) error {
+	return s.rep.View(func(view kv.View, _ uint64) error { read(view); return nil })
+}
+
+func (s sourceNetwork) Store(ctx context.Context, large []messages.Large, c *messages.Ingest) error {
+	if len(large) > 0 {
+		if err := s.node.router.Bring(ctx, s.rep.ID(), true, large); err != nil {
+			return err
+		}
+	}
+	return sinkPartition{s.rep, s.node}.Propose(ctx, c)
+}
+
+func (s sourceNetwork) Pressure(ctx context.Context, partition messages.GroupID, sockets []string) ([]*messages.Pressure, error) {
+	query := &messages.QueryRequest_Pressure{Pressure: &messages.PressureQuery{Sockets: sockets}}
+	response, err := s.node.router.QueryLeader(ctx, &messages.QueryRequest{Group: uint32(partition), Query: query})
+	return response.GetPressure(), err
+}
+
+func (s sourceNetwork) Connection(ctx context.Context, name string) (broker.Settings, error) {
+	return s.node.connection(ctx, name)
+}
+
+func (s sourceNetwork) Subscribe(ctx context.Context, settings broker.Settings, to broker.Subscription) (broker.Reader, error) {
+	return s.node.boundary.brokers.Subscribe(ctx, settings, to)
+}
+
+func (sourceNetwork) Socket(view kv.View, name string) ingest.Socket {
+	if t := target.Read(view, name); t != nil {
+		return sourceSocket{t}
+	}
+	return nil
+}
+
+func (sourceNetwork) Value(text []byte) ([]byte, error) { return spread.Value(text) }
+
+type sourceSocket struct{ *target.Socket }
+
+func (s sourceSocket) Enqueue(r *messages.RunRequest, key, owner string) (*messages.Enqueue, error) {
+	return target.Enqueue("call", s.Socket, r, key, owner)
+}
+
+func (s sourceSocket) IsMethod() bool { return s.Lane() != s.ID }
+
+// connection returns the settings of a connection, with the values of its secrets.
+func (n *Node) connection(ctx context.Context, name string) (broker.Settings, error) {
+	if n.boundary.brokers == nil {
+		return broker.Settings{}, errors.New("this node cannot connect to brokers")
+	}
+	o, err := see(n, func(view kv.View) *messages.Object {
+		o, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, name)
+		return o
+	})
+	if err != nil {
+		return broker.Settings{}, err
+	}
+	if o.GetName() != name || o.Status == model.Deleting || model.ConnectionType(o) == "" {
+		return broker.Settings{}, fmt.Errorf("connection %s does not exist", name)
+	}
+	p := o.GetProcessor()
+	variables, err := n.variables(ctx, p.Secrets)
+	if err != nil {
+		return broker.Settings{}, err
+	}
+	for _, pair := range p.Env {
+		variable, value, _ := strings.Cut(pair, "=")
+		if _, secret := variables[variable]; !secret {
+			variables[variable] = value
+		}
+	}
+	return broker.Settings{Type: model.ConnectionType(o), Variables: variables, Restricted: p.Apart}, nil
+}
+
+// ofSources reports the sources of a partition that this node leads.
+func (f *nodeFigures) ofSources(to scrape, r *replica) {
+	_ = r.View(func(view kv.View, _ uint64) error { // an unreadable replica reports nothing
+		for _, s := range r.reader.runner.Statuses(view) {
+			if s.Report.Lag != nil {
+				to.put(f.sourceLag, float64(*s.Report.Lag), s.Name)
+			}
+			to.flag(f.sourceFailing, s.Stuck, s.Name)
+			c := s.Report.Counts
+			for outcome, n := range map[string]int64{"call": c.Calls, "dead_letter": c.DeadLetters, "duplicate": c.Duplicates, "possible_duplicate": c.PossibleDuplicates, "missed": c.Missed} {
+				to.put(f.sourceMessages, float64(n), s.Name, outcome)
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,43 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxItemsWait limits how long one query waits for items. It is shorter than the time after which the
+// router tries another replica, so a reader never stays at a replica that has lost its network.
+const maxItemsWait = 2 * time.Second
+
+// awaitItems returns when a query for items has a result at a replica, or when its timeout has passed.
+// The query that follows reports any error.
+func awaitItems(ctx context.Context, rep *replica, q *messages.ItemsRequest) {
+	var sources []messages.CallID
+	isPending := func() bool {
+		sources = nil
+		_ = rep.View(func(view kv.View, _ uint64) error {
+			sources = partition.PendingItems(view, q)
+			return nil
+		})
+		return len(sources) > 0
+	}
+	if q.GetTimeout() <= 0 || !isPending() {
+		return
+	}
+	changed, stop := rep.partition.WatchItems(sources...)
+	defer stop()
+	if !isPending() { // they may have arrived before the watch
+		return
+	}
+	timeout := time.NewTimer(time.Duration(min(q.Timeout, maxItemsWait.Milliseconds())) * time.Millisecond)
+	defer timeout.Stop()
+	select {
+	case <-changed:
+	case <-timeout.C:
+	case <-ctx.Done():
+	}
+}

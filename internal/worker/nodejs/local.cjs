@@ -1,0 +1,84 @@
+'use strict';
+// Runs code on the user's machine for flowcli, like python/local.py. Its argument is a file with the
+// first frame to a worker.
+
+const fs = require('node:fs');
+const elasticcode = require('elasticcode');
+const lifecycle = require('elasticcode/lib/lifecycle.cjs');
+const pipe = require('./pipe.cjs');
+const { Activation } = require('./activation.cjs');
+const { failure } = require('./failures.cjs');
+const { Module } = require('./module.cjs');
+const { Runner } = require('./runner.cjs');
+const { install } = require('./side_effects.cjs');
+const { Transaction } = require('./transaction.cjs');
+
+/** @typedef {import('./runner.cjs').Hello & {local: {consent?: boolean, debug?: boolean, load_only?: boolean, stopped: string}}} Hello */
+
+const [IMPORT_FAILED, SIDE_EFFECT] = [70, 71]; // exit statuses
+const { exit } = process; // the runner replaces it
+
+/** Adds the function with which flowcli reads the state of a new actor. @param {InstanceType<typeof Runner>} runner */
+function addProbe(runner) {
+  runner.module.overrides['?defaults'] = (/** @type {string} */ method, /** @type {string} */ actorId) => {
+    const scope = new Transaction(runner.module.findMethod(method)[0], actorId);
+    return runner.enter({ ...runner.origin(), scope }, () => new Activation(runner, scope)).state;
+  };
+}
+
+/** Attaches the debugger of Node.js to the terminal, and makes it stop at exceptions. Returns a function that detaches it. */
+function debug() {
+  const inspector = require('node:inspector');
+  inspector.open(0, '127.0.0.1');
+  const client = require('node:child_process').spawn(process.execPath, ['inspect', new URL(String(inspector.url())).host], { stdio: 'inherit' });
+  client.unref();
+  inspector.waitForDebugger();
+  const session = new inspector.Session();
+  session.connect();
+  session.post('Debugger.enable');
+  session.post('Debugger.setPauseOnExceptions', { state: 'all' }); // the runner catches every exception
+  return () => {
+    session.disconnect();
+    client.kill();
+  };
+}
+
+/** @param {Hello} hello @param {InstanceType<typeof Module>} module @param {{active: boolean}} guard */
+async function serve(hello, module, guard) {
+  const runner = new Runner(hello, module);
+  runner.log.add = (data) => pipe.writeAll(2, data);
+  if (!hello.local.consent) runner.start = async () => void lifecycle.callHooks.splice(0);
+  addProbe(runner);
+  await runner.load();
+  if (hello.local.debug) process.on('exit', debug());
+  guard.active = !hello.local.consent;
+  runner.turn();
+}
+
+async function main() {
+  try {
+    /** @type {Hello} */
+    const hello = JSON.parse(fs.readFileSync(process.argv.splice(2)[0], 'utf8'));
+    // It exits, because code could catch an exception and continue.
+    const guard = install((reason) => {
+      guard.active = false;
+      fs.writeFileSync(hello.local.stopped, reason);
+      exit(SIDE_EFFECT);
+    }, new URL(`http://${process.env.FLOW_API}`));
+    const module = new Module(hello.module, hello.functions ?? {}, hello.programs ?? {});
+    await module.prepare(hello.file, hello.paths, hello.overrides ?? []);
+    if (!hello.local.load_only) return await serve(hello, module, guard);
+    Object.assign(process.env, hello.variables);
+    Object.assign(globalThis, { elasticcode, [Symbol.for('elasticcode')]: elasticcode });
+    if (hello.root) process.chdir(hello.root);
+    await module.load(hello.file);
+    exit(0);
+  } catch (error) {
+    pipe.writeAll(2, Buffer.from(`${failure(error, 1 << 16)[2]}\n`));
+    exit(IMPORT_FAILED);
+  }
+}
+
+module.exports = {};
+
+void main();

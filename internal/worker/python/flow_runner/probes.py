@@ -1,0 +1,93 @@
+"""Functions with which flowcli examines imported code. It calls them like plain functions, with `?` before their names.
+
+Values arrive as JSON text, so that the runner does not decode their tags.
+"""
+
+from __future__ import annotations
+
+import inspect
+import json
+
+from . import apps, hooks, methods
+from .attempts import arguments
+from .bundled._durable._scope import current
+from .bundled._durable._transaction import Activation, Rejected, Transaction
+from .bundled._values._codec import revive
+from .bundled._values._declarations import state_of
+from .bundled._values._files import Source
+from .bundled._values._tags import PREFIX, STORED
+from .functions import Function
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+
+class Probes:
+    """Wraps an App or a Module, and adds the probes to its functions."""
+
+    def __init__(self, code: Any, results: Any):
+        self.code, self.results, self.around_step = code, results, code.around_step
+
+    def find(self, name: str, in_context: bool = False) -> Function:
+        if not name.startswith("?"):
+            return self.code.find(name, in_context)
+        probe = Function(name, getattr(self, name[1:]))
+        probe.types = None
+        return probe
+
+    def describe(self, name: str) -> dict | None:
+        """Returns what flowcli must know before it runs a function, or None if the function does not exist."""
+        try:
+            found = self.code.find(name, in_context=True)
+        except AttributeError:
+            return None
+        function = found.declared
+        if found.actor is not None:
+            kind = methods.kind_of(name, function)
+        elif getattr(function, "__durable__", None) is True:
+            kind = "FUNCTION_DURABLE"
+        else:
+            kind = "FUNCTION_GENERATOR" if hooks.is_generator(function) else "FUNCTION_PLAIN"
+        while getattr(function, "__converts__", None) is function:
+            function = function.__wrapped__
+        inner = function if hasattr(function, "__webhook__") else inspect.unwrap(function)
+        parameters = apps.parameters(inner)
+        if inner is not function:  # its decorator may supply any argument
+            parameters = [dict(parameter, has_default=True) for parameter in parameters]
+        if found.actor is not None:
+            parameters = methods.with_actor_id(name, parameters)
+        return {"function": {"kind": kind, "parameters": parameters}, "pure": getattr(found.declared, "__pure__", None) is True}
+
+    def misfit(self, name: str, kind: str, text: str) -> str:
+        """Returns why arguments do not have their declared types, or "". It does not read stored blobs."""
+        function = self.code.find(name, in_context=True)
+        if function.types is None or STORED in text:
+            return ""
+        values = references(json.loads(text))
+        try:
+            arguments(function, kind, values, text.encode(), references if PREFIX in text else None)
+        except Rejected as error:
+            return str(error)
+        return ""
+
+    def defaults(self, method: str, actor_id: str) -> str:
+        """Runs the constructor of a method's class, and returns the state of a new actor."""
+        transaction = Transaction(self.code.find(method, in_context=True).actor, actor_id)
+        current.set(transaction)
+        return Activation(transaction, self.results.encode, self.results.store).state.decode()
+
+    def state_misfit(self, method: str, text: str) -> str:
+        """Returns why a state does not have its declared types, or "". It does not read stored blobs."""
+        if self.results.edition != 2:
+            return ""
+        state = {name: references(value) for name, value in json.loads(text).items() if STORED not in json.dumps(value)}
+        try:
+            state_of(self.code.find(method, in_context=True).actor).read(state, False)
+        except Rejected as error:
+            return str(error)
+        return ""
+
+
+def references(value: Any) -> Any:
+    return revive(value, Source(), "Blob")

@@ -1,0 +1,100 @@
+"""Runs the closure of a durable function's step, after turns.py has found it."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import threading
+from contextvars import copy_context
+
+import flow_runner
+
+from .bundled._values._files import step_source
+from .bundled._values._rejection import Rejected
+from .inputs import Fetched
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
+
+    from .attempts import Attempt
+
+
+class Step:
+    """An attempt of a step. The parent's coroutine is not discarded until release(), since the closure uses its objects.
+
+    It also stands for the attempt's Function, because the parent's declared types do not apply to a step.
+    """
+
+    types = None
+
+    def __init__(self, attempt: Attempt, closure: Any, release: Callable[[], None]):
+        self.attempt, self.closure, self.release = attempt, closure, release
+        self.name, self.binary = "step " + attempt.context["step"]["name"], attempt.find().binary
+
+    def explain_dict(self, _: AttributeError) -> None:
+        """Does nothing, because a closure has no arguments."""
+
+    def enter(self, appender: Callable[[], Any]) -> None:
+        attempt = self.attempt
+        attempt.function = self  # type: ignore
+        self.closure.restore()
+        flow_runner.step.set(attempt.context["step"]["name"])
+        step_source.set(Fetched(""))
+        if attempt.checkpoint:
+            appender().last = attempt.last_checkpoint
+
+    def hooked(self, function: Callable) -> Callable:
+        return self.attempt.runner.module.around_step(function)
+
+    def run(self, appender: Callable[[], Any]) -> Any:
+        """Runs the closure in a worker that runs one call at a time, like a plain function."""
+        self.enter(appender)
+        value = self.hooked(self.closure.function)()
+        return self.attempt.runner.state.wait(settled(value)) if inspect.isawaitable(value) else checked(value)
+
+    async def run_shared(self, appender: Callable[[], Any]) -> Any:
+        """Runs the closure in a worker with concurrent calls."""
+        self.enter(appender)
+        function = self.closure.function
+
+        async def body() -> Any:
+            return await settled(function() if inspect.iscoroutinefunction(function) else await in_thread(function, appender))
+
+        return await self.hooked(body)()
+
+
+async def settled(value: Any) -> Any:
+    return checked(await value if inspect.isawaitable(checked(value)) else value)
+
+
+def checked(value: Any) -> Any:
+    if hasattr(type(value), "__workflow__"):
+        raise Rejected("a step cannot return a workflow, sleep() or event(); await it in the durable function instead")
+    return value
+
+
+async def in_thread(function: Callable[[], Any], appender: Callable[[], Any]) -> Any:
+    """Calls a function that may block. A cancellation waits for it, because the parent compensates once the step has ended."""
+    loop = asyncio.get_running_loop()
+    ended = loop.create_future()
+
+    def run() -> None:
+        try:
+            outcome = function(), None
+        except BaseException as error:
+            outcome = None, error
+        loop.call_soon_threadsafe(ended.set_result, outcome)
+
+    threading.Thread(target=copy_context().run, args=(run,), name="flow-step", daemon=True).start()
+    try:
+        value, error = await asyncio.shield(ended)
+    except asyncio.CancelledError:
+        appender().close()  # the node confirms no more items or checkpoints
+        value, _ = await ended
+        if inspect.iscoroutine(value):
+            value.close()
+        raise
+    if error is not None:
+        raise error
+    return value

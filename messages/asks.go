@@ -1,0 +1,38 @@
+package messages
+
+import "strings"
+
+// LevelAsks is the first level with questions, asks, answers that commit with a transaction, and
+// answers to followers and to sockets.
+const LevelAsks = 10
+
+// Limits of questions and answers.
+const (
+	MaxQuestion      = 256 << 10 // bytes of a durable function's question
+	MaxRefusal       = 4096      // bytes of the reason for refusing an event
+	MaxSocketAnswers = 64        // answers to one socket that are still being delivered
+)
+
+// Types of the failures of asks.
+const (
+	FailureUnanswered    = "unanswered"    // the call ended, or stopped its handler, without a reply
+	FailureUndeliverable = "undeliverable" // the call did not accept the ask
+)
+
+const askSocketPrefix = "ask:"
+
+// AskSocket returns the ID of the internal socket that stores the asks to a socket's calls.
+func AskSocket(socket string) string { return askSocketPrefix + socket }
+
+// AskedSocket reverses AskSocket. It returns any other ID unchanged, and false.
+func AskedSocket(id string) (socket string, ok bool) { return strings.CutPrefix(id, askSocketPrefix) }
+
+// Answers reports whether requests of this kind answer an event.
+func (k RequestKind) Answers() bool {
+	return k == RequestKind_REQUEST_ANSWER || k == RequestKind_REQUEST_ASK || k == RequestKind_REQUEST_ANSWER_SOCKET
+}
+
+// HasOutcome reports whether requests of this kind create a call, whose outcome a journal receives.
+func (k RequestKind) HasOutcome() bool {
+	return k != RequestKind_REQUEST_CANCEL && k != RequestKind_REQUEST_ANSWER && k != RequestKind_REQUEST_ANSWER_SOCKET
+}

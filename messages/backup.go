@@ -1,0 +1,10 @@
+package messages
+
+// The values of BackupStatus.State.
+const (
+	BackupStarting   = "starting"
+	BackupCurrent    = "current"
+	BackupFailing    = "failing"
+	BackupHeld       = "held"
+	BackupSuperseded = "superseded"
+)

@@ -1,0 +1,159 @@
+"""Calls that are written to an outbox table, in the caller's own database transaction."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import json
+import time
+import uuid
+from collections.abc import AsyncIterator, Generator, Mapping, Sequence
+from typing import Any, TypeVar
+
+from .._background._group import Group
+from .._durable import _scope
+from .._transport import _client, _editions, _encoding, _policy
+from ..errors import NotFound, Refused, Timeout
+from ..result import Result, _find
+
+R = TypeVar("R")
+
+OUTBOX_SQL = """\
+create table flow_outbox (
+  seq bigint generated always as identity primary key,
+  key text not null default gen_random_uuid(),
+  socket text not null,
+  args json not null default '[]',
+  kwargs json not null default '{}',
+  options json not null default '{}'
+)"""
+
+_COLUMNS = ("key", "socket", "args", "kwargs", "options")
+_INSERT = "insert into flow_outbox (key, socket, args, kwargs, options) values ({}, {}, cast({} as json), cast({} as json), cast({} as json))"
+_WITH_PERCENT = _INSERT.format(*(f"%({column})s" for column in _COLUMNS))
+_WITH_COLON = _INSERT.format(*(f":{column}" for column in _COLUMNS))
+_MAX_KEY = 256  # bytes
+_FIRST_PAUSE, _LAST_PAUSE = 0.02, 1.0  # seconds between searches for the call
+
+
+def row(fields: Mapping[str, Any], a: Sequence[Any], k: Mapping[str, Any]) -> dict[str, str]:
+    """Returns the columns for a call. fields are those of its request."""
+    if _scope.current.get() is not None:
+        raise Refused("transaction= cannot be used in an actor's method or a durable function; use submit(), which sends the call exactly once")
+    options = dict(fields)
+    socket = options.pop("socket")
+    key = options.pop("key", None) or str(uuid.uuid4())  # a key with a time could be too old when the row is read
+    if len(key.encode()) > _MAX_KEY:
+        raise Refused(f"the idempotency key is too long: {len(key.encode())} bytes (limit {_MAX_KEY})")
+    if "tracking" in options:
+        raise Refused("tracking= cannot be combined with transaction=")
+    if "policy" in options:
+        options["policy"] = _policy.to_api(options["policy"])
+    edition = _editions.cached(socket) or 2
+    uploads: dict[str, Any] = {}
+    args = ",".join(_encoding.encode(value, request=uploads, edition=edition) for value in a)
+    kwargs = ",".join(f"{json.dumps(name)}:{_encoding.encode(value, request=uploads, edition=edition)}" for name, value in k.items())
+    if uploads:
+        raise Refused("a call with transaction= cannot have files or large binary values as arguments; store the data yourself, and pass its location")
+    return {"key": key, "socket": socket, "args": f"[{args}]", "kwargs": f"{{{kwargs}}}", "options": json.dumps(options)}
+
+
+def _is_sqlalchemy(connection: Any) -> bool:
+    return any(kind.__module__.startswith("sqlalchemy.") for kind in type(connection).__mro__)
+
+
+def _is_async(connection: Any) -> bool:
+    return inspect.iscoroutinefunction(getattr(connection, "execute", None))
+
+
+def _check(connection: Any) -> None:
+    if not hasattr(connection, "execute" if _is_sqlalchemy(connection) else "cursor"):
+        raise Refused(f"transaction= must be a Django or psycopg connection, or a SQLAlchemy session or connection, not {type(connection).__name__}")
+
+
+def _statement(connection: Any) -> Any:
+    if not _is_sqlalchemy(connection):
+        return _WITH_PERCENT
+    from sqlalchemy import text  # type: ignore[import-not-found, unused-ignore]
+
+    return text(_WITH_COLON)
+
+
+def insert(connection: Any, values: dict[str, str]) -> Result[Any]:
+    _check(connection)
+    if _is_async(connection):
+        raise Refused("this connection is asynchronous; write `await ….aenqueue(…)`")
+    if _is_sqlalchemy(connection):
+        connection.execute(_statement(connection), values)
+    else:
+        with connection.cursor() as cursor:
+            cursor.execute(_statement(connection), values)
+    return Promised(values["key"], values["socket"])
+
+
+async def ainsert(connection: Any, values: dict[str, str]) -> Result[Any]:
+    _check(connection)
+    if not _is_async(connection):
+        raise Refused("aenqueue() needs an asynchronous connection or session; with this one, use enqueue()")
+    await connection.execute(_statement(connection), values)
+    return Promised(values["key"], values["socket"])
+
+
+class Promised(Result[R]):
+    """The Result of a row. It waits until a source has created the call, which never happens after a rollback."""
+
+    def __init__(self, key: str, socket: str) -> None:
+        self._key, self._socket = key, socket
+        self._found: Group | None = None
+
+    def _look(self) -> bool:
+        if self._found is None:
+            try:
+                self._found = Group(None, _find(_client.current(), self._key, self._socket))
+            except NotFound:
+                return False
+        return True
+
+    def _appear(self, timeout: float | None = None) -> Group:
+        until, pause = float("inf") if timeout is None else time.monotonic() + timeout, _FIRST_PAUSE
+        while not self._look():
+            if time.monotonic() >= until:
+                raise Timeout(f"the outbox row with the key {self._key} has no call after {timeout:g} s; check that it was committed, and run: flowcli ls sources")
+            with _client.lent_cpu(blocks=True):
+                time.sleep(max(0.0, min(pause, until - time.monotonic())))
+            pause = min(2 * pause, _LAST_PAUSE)
+        assert self._found is not None
+        return self._found
+
+    async def _appear_async(self) -> None:
+        pause = _FIRST_PAUSE
+        while self._found is None and not await asyncio.to_thread(self._look):
+            await asyncio.sleep(pause)
+            pause = min(2 * pause, _LAST_PAUSE)
+
+    @property
+    def _group(self) -> Group:  # type: ignore[override]
+        return self._appear()
+
+    def _is_settled(self) -> bool:
+        return self._found is not None and super()._is_settled()
+
+    def _wait(self, timeout: float | None) -> None:
+        began = time.monotonic()
+        self._appear(timeout)
+        super()._wait(None if timeout is None else max(timeout - (time.monotonic() - began), 0.001))
+
+    def done(self) -> bool:
+        return self._look() and super().done()
+
+    def __await__(self) -> Generator[Any, None, R]:
+        yield from self._appear_async().__await__()
+        return (yield from super().__await__())
+
+    async def __aiter__(self) -> AsyncIterator[Any]:
+        await self._appear_async()
+        async for item in super().__aiter__():
+            yield item
+
+    def __repr__(self) -> str:
+        return f"Result(key={self._key!r}, socket={self._socket!r})"

@@ -1,0 +1,71 @@
+"""The replies of a durable function to its asks. See _scope for the rules on imports."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from typing import TYPE_CHECKING, Any, Callable
+
+from ._transaction import Rejected, dumps
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from ._transaction import Encode
+
+    Json = Mapping[str, Any]
+    Describe = Callable[[BaseException], Json]  # returns an exception's Failure
+
+_UNANSWERED = {"type": "unanswered", "message": "the function stopped its handler before it replied"}
+
+
+class Replies:
+    """The replies of the current turn. A journal does not record them, so a replay only discards them."""
+
+    def __init__(self, encode: Encode, describe: Describe) -> None:
+        self._encode, self._describe = encode, describe
+        self._made: list[tuple[str, str | BaseException]] = []  # each ask with the JSON of its value, or with its error
+
+    def clear(self) -> None:
+        self._made.clear()
+
+    def acknowledge(self, received: Json) -> None:
+        """Replies with None, if an answer is an ask."""
+        if "ask" in received:
+            self._made.append((received["ask"], "null"))
+
+    async def handle(self, received: Json, handler: Callable[[Any], Any]) -> Any:
+        """Passes an answer to a handler. If the answer is an ask, the handler's result or exception is the reply."""
+        ask = received.get("ask")
+        try:
+            value = handler(received.get("value"))
+            if inspect.isawaitable(value):
+                value = await value
+            if ask:
+                self._made.append((ask, self._encode(value, "result").decode()))
+        except BaseException as error:
+            if ask:
+                self._made.append((ask, error))
+            raise
+        return value
+
+    def members(self) -> list[str]:
+        """Returns the member of the changes frame, if there are replies."""
+        replies = [f'{{"ask":"{ask}",{self._outcome(outcome)}}}' for ask, outcome in self._made]
+        self.clear()
+        return [f'"replies":[{",".join(replies)}]'] if replies else []
+
+    def _outcome(self, outcome: str | BaseException) -> str:
+        if isinstance(outcome, str):
+            return '"value":' + outcome
+        if isinstance(outcome, Rejected):
+            return '"error":' + dumps({"type": outcome.type, "message": str(outcome)})
+        return '"error":' + dumps(_UNANSWERED if isinstance(outcome, asyncio.CancelledError) else self._describe(outcome))
+
+
+def wait_json(wait: Json) -> str:
+    """Returns the JSON of a wait for an event. Its question is JSON already."""
+    if "question" not in wait:
+        return dumps(wait)
+    others = {name: value for name, value in wait.items() if name != "question"}
+    return f'{dumps(others)[:-1]},"question":{wait["question"]}}}'

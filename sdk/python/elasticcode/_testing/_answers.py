@@ -1,0 +1,70 @@
+"""Delivers asks, replies and answers to sockets in testing.local. The caller holds the scheduler's lock."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+
+from ..errors import FlowError, NotFound, Refused
+from ._local_calls import Scheduler
+from ._payloads import Json
+from ._records import LocalCall
+from ._sockets import is_durable
+
+
+def new_ask(scheduler: Scheduler, sender: LocalCall | None) -> LocalCall:
+    """Returns the call that a reply completes. It is never scheduled."""
+    ask = scheduler.new_call({"socket": "ask", "data": "[]"}, 0, sender)
+    ask.is_ask, scheduler.calls[ask.id] = True, ask
+    return ask
+
+
+def deliver_ask(scheduler: Scheduler, call: LocalCall, event: str, answer: Json, ask: LocalCall) -> None:
+    scheduler.accept(call, event, {**answer, "ask": ask.id})
+    ask.waits_for, call.asks[ask.id] = [call], ask
+    if call.outcome is not None:  # a crash test has cancelled it
+        scheduler.fail_asks(call)
+
+
+def answer_socket(scheduler: Scheduler, socket: str, tags: Iterable[str], event: str, answer: Json) -> None:
+    if socket not in scheduler.functions:
+        raise NotFound(f"socket {socket} not found; available: {', '.join(sorted(scheduler.functions))}")
+    if not is_durable(scheduler.functions[socket]):
+        raise Refused(f"the function of socket {socket} is not durable, so its calls have no events")
+    for call in list(scheduler.calls.values()):
+        if call.socket == socket and call.outcome is None and {*tags} <= {*call.request.get("tags", ())}:
+            scheduler.accept(call, event, answer)
+
+
+def send(scheduler: Scheduler, sender: LocalCall, request: Json, children: Mapping[int, LocalCall]) -> None:
+    """Carries out the request of a method or turn that answers an event. children are by request number."""
+    answer: Json = {"error": {"type": "refused", "message": request["refusal"]}} if "refusal" in request else {"value": request["args"][0]}
+    ask = new_ask(scheduler, sender) if request["kind"] == "ask" else None
+    if ask is not None and is_durable(sender.function):
+        ask.number, sender.children[request["number"]] = request["number"], ask
+    try:
+        if request["kind"] == "answer_socket":
+            answer_socket(scheduler, request["target"], request.get("tags", ()), request["event"], answer)
+        elif (call := children.get(request["of"]) if "of" in request else scheduler.calls.get(request["target"])) is None:
+            raise NotFound("the receiver does not exist")
+        elif ask is None:
+            scheduler.accept(call, request["event"], answer)
+        else:
+            deliver_ask(scheduler, call, request["event"], answer, ask)
+    except FlowError as error:  # a network only notes an undeliverable answer
+        if ask is not None:
+            scheduler.fail(ask, {"type": "undeliverable", "message": str(error)})
+
+
+def reply(scheduler: Scheduler, call: LocalCall, replies: Iterable[Json]) -> None:
+    for each in replies:
+        if (ask := call.asks.pop(each["ask"], None)) is not None and ask.outcome is None:
+            scheduler.end(ask, {"state": "failed", "error": each["error"]} if "error" in each else {"state": "finished", "result": json.dumps(each["value"])})
+
+
+def question(call: LocalCall, event: str) -> str:
+    """Returns the JSON of the question of a call's oldest wait for an event."""
+    for wait in call.awaits:
+        if wait["event"] == event:
+            return json.dumps(wait.get("question"))
+    raise Refused(f"call {call.id} is not waiting for the event {event}")

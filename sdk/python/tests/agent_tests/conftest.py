@@ -1,0 +1,21 @@
+"""These tests use the real agent frameworks with scripted models. `make agents` installs them."""
+
+import os
+import sys
+from pathlib import Path
+
+import pytest
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+# Nothing may leave this machine, whatever the user has configured.
+for name in list(os.environ):
+    if name.startswith(("OPENAI_", "LANGSMITH_", "LANGCHAIN_", "OTEL_")) or name.upper().endswith("_PROXY"):
+        del os.environ[name]
+os.environ["OPENAI_AGENTS_DISABLE_TRACING"] = "1"
+os.environ["PYDANTIC_AI_REQUIRE_CONFORMANCE_EXTRAS"] = "1"  # no case of its suite is skipped
+
+
+@pytest.fixture
+def anyio_backend():
+    return "asyncio"

@@ -1,0 +1,221 @@
+"""The official Python client of MCP uses the functions of a real node."""
+
+import contextlib
+import json
+import re
+import subprocess
+import sys
+import urllib.error
+import urllib.request
+
+import anyio
+import httpx2
+import pytest
+from mcp import Client, MCPError
+from mcp.client.streamable_http import streamable_http_client
+from nodes import ROOT, WAIT, running
+
+from elasticcode import Result, Socket
+
+pytestmark = pytest.mark.anyio
+
+GUIDE = (ROOT / "docs/guides/mcp.md").read_text("utf-8")
+LISTINGS = dict(re.findall(r"```python\n# (\S+)\n(.*?)```", GUIDE, re.S))
+
+MORE = """
+from dataclasses import dataclass
+from elasticcode import File, actor, readonly, this_call
+
+@dataclass
+class Line:
+    sku: str
+    count: int
+
+def total(lines: list[Line], /, note: File | None = None) -> int:
+    return sum(line.count for line in lines)
+
+def scan(invoice: File):
+    pass
+
+def numbers(count: int, width: int = 0):
+    for n in range(count):
+        yield {"n": n, "text": '"' * width} if width else n
+
+def fail():
+    raise LookupError("no such order")
+
+@actor
+class Cart:
+    def __init__(self):
+        self.skus = []
+
+    def add(self, sku: str):
+        self.skus.append(sku)
+
+    @readonly
+    def contents(self):
+        return self.skus
+"""
+
+
+@pytest.fixture(scope="module")
+def nodes(tmp_path_factory):
+    project = tmp_path_factory.mktemp("project")
+    (project / "pyproject.toml").write_text("[tool.elasticcode]\n")
+    (project / "shop.py").write_text(LISTINGS["shop.py"] + MORE)
+    (project / "other.py").write_text("def secret():\n    return 7\n")
+    with running(tmp_path_factory.mktemp("nodes")) as started:
+        started.spawn("shop", "-e", "/shop", directory=project)
+        started.spawn("other", directory=project)
+        started.url = f"http://{started.address.removeprefix('http://')}/shop"
+        yield started
+
+
+@contextlib.asynccontextmanager
+async def connect(nodes, token=None, mode="auto"):
+    async with httpx2.AsyncClient(headers={"Authorization": f"Bearer {token}"} if token else {}, timeout=WAIT) as http:
+        async with Client(streamable_http_client(nodes.url, http_client=http), mode=mode) as client:
+            yield client
+
+
+async def call(client, name, arguments=None):
+    """Calls a tool. On a slow machine, it waits again like a model would."""
+    result = await client.call_tool(name, arguments)
+    while "waiting" in (result.structured_content or {}):
+        result = await client.call_tool("flow-result", {"call": result.structured_content["call"]})
+    return result
+
+
+@pytest.mark.parametrize("mode", ["auto", "legacy"])
+async def test_functions_are_listed_and_called(nodes, mode):
+    async with connect(nodes, mode=mode) as client:
+        tools = {tool.name: tool for tool in (await client.list_tools()).tools}
+        assert sorted(tools) == ["Cart-add", "Cart-contents", "fail", "flow-cancel", "flow-result", "numbers", "price", "refund", "total"]
+        assert tools["price"].description.startswith("Returns the price")
+        assert tools["Cart-add"].input_schema["required"] == ["actor_id", "sku"]
+        assert tools["Cart-contents"].annotations.read_only_hint
+        assert list(tools["total"].input_schema["properties"]) == ["lines"]
+        assert tools["total"].input_schema["$defs"]["Line"]["required"] == ["sku", "count"]
+
+        assert (await call(client, "price", {"net": 10})).structured_content == {"result": 12.0}
+        assert (await call(client, "total", {"lines": [{"sku": "tea", "count": 2}]})).content[0].text == "2"
+        await call(client, "Cart-add", {"actor_id": mode, "sku": "tea"})
+        assert (await call(client, "Cart-contents", {"actor_id": mode})).structured_content == {"result": ["tea"]}
+
+
+@pytest.mark.parametrize(
+    ("name", "arguments", "message"),
+    [
+        ("price", {"net": "ten"}, 'net must be of type number; got "ten"'),
+        ("price", {}, "missing net"),
+        ("price", {"net": 1, "tax": 2}, "no argument named tax"),
+        ("total", {"lines": [{"sku": "tea"}]}, "count"),
+        ("Cart-add", {"sku": "tea"}, "actor_id"),
+        ("fail", {}, "LookupError: no such order"),
+        ("flow-result", {"call": "seven"}, "seven"),
+    ],
+)
+async def test_bad_arguments_and_failures_are_errors(nodes, name, arguments, message):
+    async with connect(nodes) as client:
+        result = await call(client, name, arguments)
+    assert result.is_error and message in result.content[0].text
+
+
+async def test_a_generator_returns_its_first_items(nodes):
+    async with connect(nodes) as client:
+        assert (await call(client, "numbers", {"count": 3})).structured_content == {"items": [0, 1, 2]}
+        items, note = (content.text for content in (await call(client, "numbers", {"count": 400, "width": 1000})).content)
+    numbers = [item["n"] for item in json.loads(items)]
+    assert numbers == list(range(len(numbers))) and len(numbers) > 200
+    assert f"the first {len(numbers)} of 400 items" in note
+
+
+async def test_a_long_call_is_collected_after_a_restart(nodes):
+    notes = []
+
+    async def note(progress, total, message):
+        notes.append((progress, message))
+
+    async with connect(nodes) as client:
+        pending = await client.call_tool("refund", {"order": 7}, progress_callback=note)
+        id = pending.structured_content["call"]
+        assert not pending.is_error and "approved" in pending.structured_content["waiting"]
+        assert f'flow-result with {{"call": "{id}"}}' in pending.content[0].text
+        assert notes == sorted(set(notes)) and id in notes[0][1]
+        nodes.kill("n1")
+        nodes.start("n1")
+        Result(id).answer("approved", "ada")
+        assert (await call(client, "flow-result", {"call": id})).content[0].text == "ada approved the refund of order 7"
+
+
+async def abandon_refund(client):
+    """Cancels a request as soon as its call's ID is known, and returns that ID."""
+    ids = []
+    with anyio.CancelScope() as scope:
+
+        async def note(progress, total, message):
+            ids.append(re.match(r"call (\S+):", message)[1])
+            scope.cancel()
+
+        await client.call_tool("refund", {"order": 8}, progress_callback=note)
+    return ids[0]
+
+
+async def test_a_disconnect_cancels_nothing(nodes):
+    async with connect(nodes) as client:
+        refund = Result(await abandon_refund(client))
+    refund.answer("approved", "ada")
+    assert refund.get(WAIT) == "ada approved the refund of order 8"
+
+
+async def test_calls_of_other_processors_are_out_of_reach(nodes):
+    other = Socket("other.secret").enqueue()
+    async with connect(nodes) as client:
+        for tool in ("flow-result", "flow-cancel"):
+            result = await call(client, tool, {"call": other.id})
+            assert result.is_error and "does not belong to a tool of /shop" in result.content[0].text
+
+
+async def test_a_token_sees_only_the_tools_that_it_may_run(nodes):
+    Socket("shop.price")(1)  # the worker has started, and a token that cannot read calls cannot wait again
+    nodes.flowcli("add", "user", "-n", "assistant", "--service")
+    nodes.flowcli("add", "privilege", "-u", "assistant", "-n", "ALL", "--on", "shop.*")
+
+    def token(permissions, on):
+        return nodes.flowcli("token", "add", "-u", "assistant", "-n", permissions, "--on", on).split()[0]
+
+    for permissions in ("RUN_TASK", "RUN_TASK,READ_SOCKET"):
+        async with connect(nodes, token(permissions, "shop.price")) as client:
+            assert [tool.name for tool in (await client.list_tools()).tools] == ["flow-cancel", "flow-result", "price"]
+            assert (await call(client, "price", {"net": 10})).structured_content == {"result": 12.0}
+            with pytest.raises(MCPError, match="unknown tool"):
+                await client.call_tool("fail")
+            assert (await call(client, "flow-result", {"call": Socket("shop.numbers").enqueue(1).id})).is_error
+    async with connect(nodes, token("RUN_TASK,READ_SOCKET", "shop.*")) as client:
+        assert len((await client.list_tools()).tools) == 9
+    async with connect(nodes, token("READ_SOCKET", "shop.*")) as client:
+        assert (await client.list_tools()).tools == []
+
+
+async def test_a_user_reads_and_cancels_only_its_own_calls(nodes):
+    nodes.flowcli("add", "user", "-n", "clerk", "--service")
+    nodes.flowcli("add", "privilege", "-u", "clerk", "-n", "RUN_TASK", "--on", "shop.refund")
+    async with connect(nodes, nodes.flowcli("token", "add", "-u", "clerk").split()[0]) as client:
+        assert [tool.name for tool in (await client.list_tools()).tools] == ["flow-cancel", "flow-result", "refund"]
+        own = {"call": await abandon_refund(client)}
+        assert not (await call(client, "flow-cancel", own)).is_error
+        assert (await call(client, "flow-result", own)).structured_content["state"] == "cancelled"
+        assert (await call(client, "flow-cancel", {"call": Socket("shop.refund").enqueue(9).id})).is_error
+
+
+@pytest.mark.parametrize("headers", [{"Authorization": "Bearer flow_unknown_token"}, {"X-Forwarded-For": "127.0.0.1"}])
+def test_a_client_without_a_valid_token_is_rejected(nodes, headers):
+    body = b'{"jsonrpc": "2.0", "id": 1, "method": "tools/list"}'
+    with pytest.raises(urllib.error.HTTPError, match="401"):
+        urllib.request.urlopen(urllib.request.Request(nodes.url, body, {"Accept": "application/json, text/event-stream", "Content-Type": "application/json", **headers}))
+
+
+def test_the_client_in_the_guide(nodes):
+    Socket("shop.price")(1)
+    program = LISTINGS["client.py"].replace("http://127.0.0.1:7460/shop", nodes.url)
+    assert subprocess.check_output([sys.executable, "-c", program], text=True, timeout=WAIT) == re.search(r"\$ python3 client.py\n([^`]*)", GUIDE)[1]
