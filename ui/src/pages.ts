@@ -13,6 +13,7 @@ import { DeadLetters } from "./pages/dead";
 import { Query } from "./pages/query";
 import { Queues } from "./pages/queues";
 import { Schedules } from "./pages/schedules";
+import { Sources } from "./sources/page";
 import { ConnectRepository } from "./start/repository";
 import { Write } from "./start/write";
 import { Approvals } from "./workflow/inbox";
@@ -26,6 +27,7 @@ export const pages: Record<string, ComponentType> = {
   "/workflows": Workflows,
   "/schedules": Schedules,
   "/connections": Connections,
+  "/sources": Sources,
   "/code": Code,
   "/runs": Calls,
   "/failures": DeadLetters,

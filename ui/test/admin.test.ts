@@ -91,3 +91,26 @@ test("a sink is added, edited and deleted, and a wrong destination is explained"
   await page.getByText("No sinks yet").waitFor();
   await visitor.done(page, /status of 400/);
 });
+
+test("a source is added, explains why it fails, is drawn in the graph, and is deleted", async () => {
+  // The connection has no URL, so the source contacts nothing.
+  await network.call("Objects/Create", { object: { kind: "KIND_PROCESSOR", name: "events", enabled: true, processor: { gitrepo: "builtin:kafka" } } });
+  await network.call("Objects/Create", { object: { kind: "KIND_QUEUE", name: "events", enabled: true, queue: { qtype: "direct" } } });
+  await network.call("Objects/Create", { object: { kind: "KIND_SOCKET", name: "events.publish", enabled: true, socket: { processor: "events", queue: "events", function: "publish" } } });
+  const page = await create("Source");
+  await page.getByLabel("Name", { exact: true }).fill("orders");
+  await page.getByLabel("Connection and topic").fill("events/orders");
+  await page.getByLabel("Socket to call").fill("events.publish");
+  await button(page, "Add source").click();
+  await page.getByText("the variable URL is not set").waitFor();
+  await page.locator(".state", { hasText: "failing" }).waitFor();
+  await button(page, "Pause").click();
+  await button(page, "Resume").click();
+  await button(page, "Pause").waitFor();
+  await page.getByRole("link", { name: "Flows", exact: true }).click();
+  await page.getByRole("link", { name: "orders source, failing" }).click();
+  await button(page, "Delete…").click();
+  await button(page, "Delete source").click();
+  await page.getByText("No sources yet").waitFor();
+  await visitor.done(page);
+});

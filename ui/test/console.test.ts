@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
+import { assertAccessible } from "./axe.js";
 import { until } from "./network.js";
 import { setUp } from "./setup.js";
 
@@ -70,7 +71,7 @@ test("a function's charts count its calls, also after the node was killed", asyn
 
   const chart = page.getByRole("group", { name: /^Chart: calls/ });
   await chart.press("ArrowLeft");
-  await page.locator(".tooltip", { hasText: "Succeeded" }).waitFor();
+  await page.locator(".tooltip", { hasText: "Finished" }).waitFor();
   assert.equal(await page.locator(".crosshair").count(), 4, "the charts share a crosshair");
   const { x = 0, y = 0, width = 0 } = (await chart.boundingBox()) ?? {};
   await page.mouse.move(x + width / 2, y + 20);
@@ -117,7 +118,7 @@ test("a function is found and run by keyboard, with a form from its signature", 
   await page.getByLabel("amount").fill("9007199254740993");
   await page.getByLabel("tags").fill("renewal\nannual");
   await page.keyboard.press("Control+Enter");
-  await page.locator(".outcome", { hasText: /"customer": "007",\s+"amount": 9007199254740993,\s+"currency": "EUR"/ }).waitFor();
+  await page.locator(".outcome", { hasText: /customer007amount9007199254740993currencyEUR/ }).waitFor();
   assert.deepEqual(sent, ['{"customer": "007", "amount": 9007199254740993, "tags": ["renewal", "annual"]}']);
 
   await button(page, "JSON").click();
@@ -125,7 +126,7 @@ test("a function is found and run by keyboard, with a form from its signature", 
   await page.getByLabel("Arguments, as JSON").fill("[true, 1]");
   await page.getByText("customer is declared as string.").waitFor();
   await button(page, "Run").click(); // a warning does not prevent the call
-  await page.locator(".outcome", { hasText: '"customer": true' }).waitFor();
+  await page.locator(".outcome", { hasText: "customertrue" }).waitFor();
   await page.reload();
   await button(page, "Use last input").click();
   await until("the form has the last input", async () => (await page.getByLabel("amount").inputValue()) === "1");
@@ -185,6 +186,27 @@ test("an actor's state is shown, and an edit cannot overwrite a newer state", as
   await button(page, "add…").click();
   await page.getByLabel("sku").fill("milk");
   await button(page, "Run").click();
-  await page.getByText('"milk": 9007199254740994').waitFor();
+  await page.getByRole("group", { name: "Result" }).filter({ hasText: /milk\W*9007199254740994/ }).waitFor();
   await visitor.done(page, /status of 400/);
+});
+
+test("an actor's page lists its recent calls, and a timeline shows the actor's ID", async () => {
+  const add = async (actor: unknown, sku: string) => (await network.run("billing.Cart.add", JSON.stringify([actor, sku]))).id;
+  const [first, ofNumber] = [await add("bob", "tea"), await add(7, "tea")];
+  await add("eve", "bob"); // another actor's call can contain the ID
+  const workflow = JSON.stringify({ pipeline: [{ run: "billing.Cart.add", input: false, args: ["bob", "milk"] }] });
+  const { id = "" } = await network.call("Tasks/Submit", { workflow });
+  const page = await visit(`calls/${id}`);
+  await page.getByRole("row", { name: /billing.Cart.add finished actor bob/ }).waitFor();
+  const step = (await network.call("Workflows/Get", { id })).parts?.find(({ call }) => call)?.call;
+  for (const [actor, calls] of [["7", [ofNumber]], ["bob", [step, first]]] as const) {
+    await page.goto(`${network.url}/ui/actors?class=billing.Cart&id=${actor}`);
+    const links = page.locator("table.calls a.id");
+    await links.first().waitFor();
+    assert.deepEqual(await links.evaluateAll((all) => all.map((link) => link.getAttribute("title"))), calls);
+  }
+  await assertAccessible(page);
+  await page.getByTitle(first ?? "").click();
+  await page.getByRole("row", { name: /billing.Cart.add finished actor bob/ }).waitFor();
+  await visitor.done(page);
 });

@@ -39,7 +39,7 @@ async function shootAt(network: Network, prefix: string, views: Views, width: nu
 
 const shoot = (network: Network, prefix: string, views: Views) => Promise.all([shootAt(network, prefix, views, 1440, 900), shootAt(network, prefix, views, 390, 844)]);
 
-const paths = ["", "functions", "workflows", "flows", "schedules", "connections", "code", "runs", "failures", "approvals", "queues", "actors", "query", "nodes", "users", "secrets", "sinks", "audit-log", "write", "deploy"];
+const paths = ["", "functions", "workflows", "flows", "schedules", "connections", "sources", "code", "runs", "failures", "approvals", "queues", "actors", "query", "nodes", "users", "secrets", "sinks", "audit-log", "write", "deploy"];
 const plain = Object.fromEntries(paths.map((path): [string, [string]] => [path || "overview", [path]]));
 const browser = await open();
 const [full, empty, beta, gamma] = [new Network("4"), new Network(), new Network(), new Network()];

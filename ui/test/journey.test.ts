@@ -17,11 +17,16 @@ interface User {
   press: (target: Locator) => Promise<void>;
   /** type replaces the text of a field. */
   type: (field: Locator, text: string) => Promise<void>;
+  choose: (list: Locator, option: string) => Promise<void>;
 }
 
 const replaceText = async (page: Page, text: string) => (await page.keyboard.press("Control+a"), await page.keyboard.insertText(text));
 
-const mouse = (page: Page): User => ({ press: (target) => target.click(), type: async (field, text) => (await field.click(), await replaceText(page, text)) });
+const mouse = (page: Page): User => ({
+  press: (target) => target.click(),
+  type: async (field, text) => (await field.click(), await replaceText(page, text)),
+  choose: async (list, option) => void (await list.selectOption(option)),
+});
 
 /** keyboard reaches each target with Tab or Shift+Tab, and never sets the focus directly. */
 function keyboard(page: Page): User {
@@ -36,7 +41,11 @@ function keyboard(page: Page): User {
     }
     assert.fail(`Tab does not reach ${target}`);
   };
-  return { press: async (target) => (await tabTo(target), await page.keyboard.press("Enter")), type: async (field, text) => (await tabTo(field), await replaceText(page, text)) };
+  return {
+    press: async (target) => (await tabTo(target), await page.keyboard.press("Enter")),
+    type: async (field, text) => (await tabTo(field), await replaceText(page, text)),
+    choose: async (list, option) => (await tabTo(list), await page.keyboard.type(option.slice(0, 1))), // one letter, because typing ahead has a time limit
+  };
 }
 
 const code = `import time
@@ -55,7 +64,7 @@ for (const device of [mouse, keyboard]) {
     await Promise.all([once(ledger.listen(0, "127.0.0.1"), "listening"), network.start()]);
     const visitor = new Visitor(browser);
     const page = await visitor.visit(`${network.url}/ui/`);
-    const { press, type } = device(page);
+    const { press, type, choose } = device(page);
     const dialog = page.getByRole("dialog");
     const button = (name: string | RegExp, within: Page | Locator = page) => within.getByRole("button", { name, exact: true });
     const field = (name: string) => page.getByLabel(name, { exact: true });
@@ -65,8 +74,8 @@ for (const device of [mouse, keyboard]) {
     await type(page.getByLabel("Module name"), "payments");
     await type(page.getByLabel("Source code"), code);
     await press(button("Save and deploy"));
-    await page.getByRole("heading", { name: "payments.charge" }).waitFor();
-    await field("amount").and(page.locator(":focus")).waitFor(); // the run form takes the focus when it has loaded
+    await page.getByRole("heading", { name: "Edit payments" }).waitFor();
+    await field("Source code").and(page.locator(":focus")).waitFor(); // the editor takes the focus when it has loaded
 
     await create("Connection");
     await type(field("Name"), "ledger");
@@ -94,9 +103,9 @@ for (const device of [mouse, keyboard]) {
     await add("branch 1 of Switch", "Approval", "Approval");
     await type(field("Title"), "Release payout");
     await add("the workflow", /^HTTP request/, "request");
-    await type(field("method"), "POST");
-    await compute("path", '"/payouts/" + input.day');
-    await compute("body", "steps.results.map(c, c.receipt)");
+    await choose(field("Method"), "POST");
+    await compute("Path", '"/payouts/" + input.day');
+    await compute("Body", "steps.results.map(c, c.receipt)");
     await press(button("Review and save…"));
     await type(field("Name"), "payout");
     await press(button("Save"));
@@ -106,7 +115,7 @@ for (const device of [mouse, keyboard]) {
     await press(button("Run", dialog));
     await press(page.getByRole("link", { name: "Open run" }));
     await page.waitForURL(/\/calls\//);
-    await press(button("Review…"));
+    await press(button("Review…", page.getByRole("status", { name: "Current status" })));
     await dialog.getByRole("heading", { name: "Release payout" }).waitFor();
     assert.deepEqual(requests, []);
     await press(button("Approve"));

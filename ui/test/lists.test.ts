@@ -25,7 +25,7 @@ test("every waiting approval can be reached", async () => {
   await until("all are listed", async () => (await page.locator("table.calls tbody tr").count()) === 105);
   await page.goto(`${network.url}/ui/calls/${id}`);
   await page.getByRole("button", { name: "Show more (20 hidden)" }).click();
-  await until("all can be answered", async () => (await page.getByRole("button", { name: "Review…" }).count()) === 25);
+  await until("all can be answered", async () => (await page.getByRole("row").getByRole("button", { name: "Review…" }).count()) === 25);
   await visitor.done(page);
 });
 
@@ -45,7 +45,7 @@ test("a large workflow's page does not reload its calls on every poll", async ()
   const lists: ListCallsRequest[] = [];
   page.on("request", (request) => request.url().endsWith("Tasks/ListCalls") && request.postDataJSON().tracking && lists.push(request.postDataJSON()));
   await page.goto(`${network.url}/ui/calls/${id}`);
-  await page.getByRole("row", { name: /map office.report .*150 finished/ }).waitFor();
+  await page.getByRole("row", { name: /For each office.report .*150 finished/ }).waitFor();
   await until("the page has polled three times", async () => lists.filter((list) => list.unfinished).length >= 3 && lists.some(({ rows = 0 }) => rows > 100));
   assert.deepEqual(lists.filter((list) => !list.noTotal), []);
   assert.equal(lists.filter(({ rows = 0 }) => rows > 100).length, 1);

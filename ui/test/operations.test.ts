@@ -43,6 +43,18 @@ test("a schedule is added and edited, and the list shows its next tick", async (
   await visitor.done(page);
 });
 
+test("a named schedule is paused and deleted", async () => {
+  await network.call("Objects/SetSchedule", { socket: "shop.order", name: "<b>acme</b>", cron: "0 0 29 2 *" });
+  const page = await visitor.visit(`${network.url}/ui/schedules`);
+  const row = page.getByRole("row", { name: "shop.order <b>acme</b>" });
+  await row.getByRole("button", { name: "Pause" }).click();
+  await row.getByRole("button", { name: "Resume" }).waitFor();
+  await row.getByRole("button", { name: "Delete…" }).click();
+  await page.getByRole("button", { name: "Delete", exact: true }).click();
+  await row.waitFor({ state: "detached" });
+  await visitor.done(page);
+});
+
 test("the audit log lists changes and links to their objects", async () => {
   await network.call("Objects/Update", { kind: "KIND_QUEUE", name: "parcels", object: { kind: "KIND_QUEUE", queue: { maxLength: "7" } }, fields: ["queue.max_length"] });
   const page = await visitor.visit(`${network.url}/ui/audit-log`);
@@ -73,6 +85,43 @@ test("a processor rolls back to an earlier commit, then follows its branch again
   await until("it follows its branch again", async () => (await runs()) === second);
   await page.getByText("pinned:").waitFor({ state: "detached" });
   await visitor.done(page);
+});
+
+test("a canary is promoted and undone, and a lock refuses changes", async () => {
+  const processor = async () => (await network.call("Objects/Get", { kind: "KIND_PROCESSOR", name: "office" })).object?.processor ?? {};
+  const before = (await processor()).resolvedCommit;
+  network.commit({ office: 'def letter(reason=""):\n    return "sealed"\n\ndef stamp(one, two):\n    pass\n\ndef report(day):\n    pass\n\ndef sign(name=""):\n    pass\n\ndef fold():\n    pass\n' });
+  const page = await visitor.visit(`${network.url}/ui/code?name=office`);
+  const setCanary = async (value: string) => {
+    await page.getByRole("button", { name: "Set canary…" }).click();
+    await page.getByLabel("Share and time").fill(value);
+    await page.getByRole("button", { name: "Save", exact: true }).click();
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+  };
+  await setCanary("10%,1h");
+  await page.getByRole("button", { name: "Roll out the branch" }).click();
+  await page.getByText("canary with 10% of the runs").waitFor();
+  await page.getByRole("row", { name: "fold new, and not compared" }).waitFor();
+  await setCanary("");
+  await page.getByRole("button", { name: "Lock…" }).click();
+  await until("the canary is promoted", async () => !(await processor()).serving);
+  await page.getByLabel("Reason").fill("Black Friday");
+  await page.getByRole("button", { name: "Lock", exact: true }).click();
+  await page.getByRole("button", { name: "Unlock" }).waitFor();
+  const undo = async () => {
+    await page.getByRole("button", { name: "Undo deployment…" }).click();
+    await page.getByRole("button", { name: "Roll back", exact: true }).click();
+  };
+  await undo();
+  await page.getByText(/processor office was locked by .*: Black Friday/).waitFor();
+  await page.getByRole("button", { name: "Unlock" }).click();
+  await page.getByText("not locked").waitFor();
+  await undo();
+  await until("the earlier commit runs", async () => {
+    const { serving, resolvedCommit } = await processor();
+    return !serving && resolvedCommit === before;
+  });
+  await visitor.done(page, /status of 4\d\d/);
 });
 
 test("nodes and processors show labels, and explain unmet requirements", async () => {

@@ -21,7 +21,7 @@ async function charge(page: Page): Promise<void> {
   await page.getByLabel("customer").fill("cus_2207");
   await page.getByLabel("amount").fill("48050");
   await page.getByRole("button", { name: "Run", exact: true }).click();
-  await page.locator(".outcome pre").waitFor();
+  await page.locator(".outcome .data-view").waitFor();
   await page.getByRole("row", { name: /finished .*48050/ }).waitFor();
 }
 

@@ -20,7 +20,17 @@ async function runWith(page: Page, field: string, value: string, result: string)
   const form = page.getByRole("complementary", { name: "Run form" });
   await form.getByLabel(field, { exact: true }).fill(value);
   await form.getByRole("button", { name: "Run", exact: true }).click();
-  await form.getByText(result).waitFor();
+  await form.locator(".outcome").getByText(result).waitFor();
+}
+
+/** assertFillsPage checks that the code editor takes the free height of the window, next to the run panel. */
+async function assertFillsPage(page: Page): Promise<void> {
+  const editor = (await page.locator(".cm-editor").boundingBox()) ?? assert.fail();
+  const panel = (await page.getByRole("complementary", { name: "Run form" }).boundingBox()) ?? assert.fail();
+  const [height, scrollHeight] = await page.evaluate(() => [innerHeight, document.documentElement.scrollHeight] as const);
+  assert.ok(editor.y + editor.height > height - 100, `the editor ends at ${editor.y + editor.height} of ${height} px`);
+  assert.equal(scrollHeight, height, "only the editor scrolls");
+  assert.ok(editor.x + editor.width <= panel.x);
 }
 
 test("an empty network offers a demo, with calls, a failure and an approval", async () => {
@@ -53,12 +63,31 @@ test("a Python module is written, corrected, run and edited in the browser", asy
   await replaceCode(page, "def greet(name: str)\n    return name\n");
   await save();
   await page.getByRole("alert").getByText(/line 1/).waitFor();
-  await replaceCode(page, 'def greet(name: str):\n    return "Hi " + name\n');
+  await replaceCode(page, 'def greet(name: str):\n    print("greeting", name)\n    return "Hi " + name\n');
   await page.reload(); // the draft survives
   await save();
   await runWith(page, "name", "Ada", "Hi Ada");
+  await page.getByRole("group", { name: "Log lines" }).getByText("greeting Ada").waitFor();
+  await assertFillsPage(page);
 
+  // The page stays open after a save. The form keeps its input, unless the parameters have changed.
+  await replaceCode(page, `def greet(name: str):\n    return "Bye " + name\n${"# a long file\n".repeat(100)}`);
+  await save();
+  await page.getByRole("status").getByText("Deployed").waitFor();
+  await page.getByRole("button", { name: "Run", exact: true }).click();
+  await page.locator(".outcome").getByText("Bye Ada").waitFor();
+  await assertFillsPage(page);
+  await replaceCode(page, 'def greet(person: str):\n    print("greeting", person)\n    return "Hello " + person\n');
+  await save();
+  await page.getByRole("status").getByText("Deployed").waitFor();
+  await runWith(page, "person", "Ada", "Hello Ada");
+
+  await page.getByRole("link", { name: "Open function" }).click();
   await page.getByRole("tab", { name: "Code" }).click();
+  await runWith(page, "person", "Bob", "Hello Bob");
+  await page.getByRole("group", { name: "Log lines" }).getByText("greeting Bob").waitFor();
+  await assertFillsPage(page);
+  await assertAccessible(page);
   await page.getByRole("button", { name: "Edit", exact: true }).click();
   await page.getByRole("heading", { name: "Edit hello" }).waitFor();
   await replaceCode(page, "import a_missing_package\ndef greet(name): pass\n");
@@ -74,7 +103,7 @@ test("a Python module is written, corrected, run and edited in the browser", asy
   await page.getByRole("button", { name: "Remove and deploy" }).click();
   await runWith(page, "name", "Ada", "ADA");
   await until("the old socket is gone", async () => !(await network.call("Objects/List", { kind: "KIND_SOCKET" })).objects?.some(({ name }) => name === "hello.greet"));
-  assert.equal((await network.call("Objects/ListCommits", { processor: "hello" })).commits?.length, 5);
+  assert.equal((await network.call("Objects/ListCommits", { processor: "hello" })).commits?.length, 7);
   await visitor.done(page, rejected);
 });
 

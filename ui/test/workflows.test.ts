@@ -18,6 +18,8 @@ const call = (id: string) => network.call("Tasks/GetCall", { id });
 test("a workflow is paused, resumed and cancelled", async () => {
   const page = await visitor.visit(`${network.url}/ui/calls/${sent.running}`);
   await page.getByRole("button", { name: "Pause" }).click();
+  await page.locator("header.title > .state", { hasText: "paused" }).waitFor();
+  assert.match(network.cli("ls", "calls", "--id", sent.running), /\bpaused\b/);
   await page.getByRole("button", { name: "Resume" }).click();
   assert.equal(await page.getByRole("navigation", { name: "Views" }).locator("[aria-current]").textContent(), "Workflows");
   await page.getByRole("button", { name: "Pause" }).waitFor();
@@ -32,9 +34,9 @@ test("an approved workflow continues, and the page updates", async () => {
   const page = await visitor.visit(`${network.url}/ui/`);
   await page.locator(".attention").getByText("waiting for event “").waitFor();
   await page.getByRole("link", { name: "Review: premiere" }).click();
-  await page.getByRole("row", { name: /media.publish pending/ }).waitFor();
+  await page.getByRole("row", { name: /media.publish not begun/ }).waitFor();
   await page.getByRole("row", { name: /workflow premiere waiting/ }).waitFor();
-  await page.getByRole("button", { name: "Review…" }).click();
+  await page.getByRole("button", { name: "Review…" }).first().click();
   await page.getByLabel("Value to approve with").fill('{"by": "ada"}');
   await page.getByRole("button", { name: "Approve", exact: true }).click();
   await page.getByRole("row", { name: /media.publish finished/ }).waitFor();
@@ -47,7 +49,7 @@ test("a reason for rejecting never approves, and Enter decides nothing", async (
   const page = await visitor.visit(`${network.url}/ui/calls/${id}`);
   const decisions: unknown[] = [];
   page.on("request", (request) => request.url().endsWith("Workflows/Answer") && decisions.push(request.postDataJSON()));
-  await page.getByRole("button", { name: "Review…" }).click();
+  await page.getByRole("button", { name: "Review…" }).first().click();
   await page.getByRole("dialog").getByText("4711").waitFor();
   assert.deepEqual(await page.locator("dialog footer button").allTextContents(), ["Cancel", "Reject", "Approve"]);
   await page.keyboard.press("Enter");
@@ -62,23 +64,26 @@ test("a reason for rejecting never approves, and Enter decides nothing", async (
   await visitor.done(page);
 });
 
-test("parts without a call show their state", async () => {
+test("parts without a call show their state, in the words of flowcli", async () => {
   const workflow = JSON.stringify({ pipeline: ["media.poster", { pipeline: [{ sleep: "1ms" }] }, { event: "approved" }, { pipeline: [{ sleep: "1h" }, "media.publish"] }] });
   const { id: first = "" } = await network.call("Tasks/Submit", { workflow, data: '"alps"' });
   const waits = (id: string) => until("the workflow awaits approval", async () => !!(await call(id)).awaits?.length);
   await waits(first);
   await network.call("Workflows/Answer", { id: first, event: "approved", refuse: true, reason: "no" });
   const page = await visitor.visit(`${network.url}/ui/calls/${first}`);
-  for (const name of [/sleep 1ms elapsed/, /event approved rejected/, /sleep 1h pending/]) await page.getByRole("row", { name }).waitFor();
+  for (const name of [/Wait 1ms over/, /Approval approved refused/, /Wait 1h not begun/]) await page.getByRole("row", { name }).waitFor();
+  const printed = network.cli("workflow", "show", first);
+  for (const line of [/sleep 1ms +over/, /event approved +refused/, /sleep 1h +not begun/, /media.poster +finished/]) assert.match(printed, line);
+  await page.locator(".legend").getByText("Finished").waitFor();
   const { id = "" } = await network.call("Workflows/Rerun", { id: first, from: "2", data: '"dunes"' });
   await waits(id);
   await network.call("Workflows/Answer", { id, event: "approved" });
   await page.goto(`${network.url}/ui/calls/${id}`);
-  for (const name of [/media.poster skipped/, /^pipeline skipped/, /event approved approved/, /sleep 1h sleeping/, /media.publish pending/])
+  for (const name of [/media.poster skipped/, /^Group skipped/, /Approval approved answered/, /Wait 1h sleeping/, /media.publish not begun/])
     await page.getByRole("row", { name }).waitFor();
-  await page.getByRole("row", { name: /^pipeline running/ }).waitFor();
+  await page.getByRole("row", { name: /^Group running/ }).waitFor();
   await network.call("Tasks/CancelCall", { id });
-  await page.getByRole("row", { name: /^pipeline not finished/ }).waitFor();
+  await page.getByRole("row", { name: /^Group not finished/ }).waitFor();
   await visitor.done(page);
 });
 
@@ -89,12 +94,12 @@ test("the members of a map are approved individually", async () => {
   await page.getByRole("link", { name: "each member 1" }).click();
   await page.getByText("This is member 1 of workflow").getByRole("link").click();
   for (const [path, about, typed] of [["1.0", "2", "looks good"], ["0.0", "1", "7"]] as const) {
-    await page.getByRole("row", { name: `${path} ok waiting` }).getByRole("button", { name: "Review…" }).click();
+    await page.getByRole("row", { name: `Approval ok waiting part ${path}` }).getByRole("button", { name: "Review…" }).click();
     await page.getByRole("group", { name: "Value under review" }).getByText(about, { exact: true }).waitFor();
     await page.getByLabel("Value to approve with").fill(typed);
     await page.getByRole("button", { name: "Approve", exact: true }).click();
   }
-  await page.getByRole("row", { name: /map each.* finished 2 finished/ }).waitFor();
+  await page.getByRole("row", { name: /For each each.* finished 2 finished/ }).waitFor();
   assert.equal((await call(id)).result, '[7,"looks good"]');
   await visitor.done(page);
 });
@@ -120,7 +125,7 @@ test("a saved workflow's call shows its tree without the steps of nested workflo
   await rendered(page);
   assert.equal(await page.locator(".waterfall tbody tr").count(), 1);
   release();
-  for (const name of [/below failed .*no ink/, /media.poster pending/]) await page.getByRole("row", { name }).waitFor();
+  for (const name of [/below failed .*no ink/, /media.poster not begun/]) await page.getByRole("row", { name }).waitFor();
   assert.match((await page.locator("tr.at .bar.failed").getAttribute("title")) ?? "", /workflow$/); // not the attempt that returned the workflow
   await page.getByRole("button", { name: "Retry from failure…" }).waitFor();
   await visitor.done(page);
@@ -150,12 +155,12 @@ test("a failed workflow shows the failed step and is retried from there", async 
   const page = await visitor.visit(`${network.url}/ui/workflows?state=failed`);
   await page.getByRole("link", { name: "premiere" }).first().click();
   await page.getByRole("row", { name: /item 3 failed.*no more frames/ }).waitFor();
-  await page.getByRole("row", { name: new RegExp(`map media.encode .*${finished} finished`) }).waitFor();
+  await page.getByRole("row", { name: new RegExp(`For each media.encode .*${finished} finished`) }).waitFor();
   await page.getByRole("button", { name: "Retry from failure…" }).click();
   await page.getByRole("button", { name: "Retry", exact: true }).click();
   await page.waitForURL((url) => !url.pathname.endsWith(sent.failed));
   await page.getByRole("row", { name: /item 3 failed/ }).waitFor();
-  await page.getByRole("row", { name: new RegExp(`map media.encode .*${finished} reused`) }).waitFor();
+  await page.getByRole("row", { name: new RegExp(`For each media.encode .*${finished} taken over`) }).waitFor();
   await page.goBack();
   await page.getByText("Retried as").waitFor();
   await visitor.done(page);

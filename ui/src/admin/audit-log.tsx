@@ -10,7 +10,7 @@ import { setQuery, href, Link, useRoute } from "../router";
 
 const page = 100;
 const kinds: Kind[] = [
-  "KIND_QUEUE", "KIND_PROCESSOR", "KIND_SOCKET", "KIND_PLUG", "KIND_TASK", "KIND_SINK", "KIND_SECRET", "KIND_NODE", "KIND_USER", "KIND_ROLE", "KIND_TOKEN", "KIND_NETWORK",
+  "KIND_QUEUE", "KIND_PROCESSOR", "KIND_SOCKET", "KIND_PLUG", "KIND_TASK", "KIND_SOURCE", "KIND_SINK", "KIND_SECRET", "KIND_NODE", "KIND_USER", "KIND_ROLE", "KIND_TOKEN", "KIND_NETWORK",
 ];
 const kindName = (kind: Kind | undefined): string => (kind ?? "").replace("KIND_", "").toLowerCase();
 
@@ -138,7 +138,7 @@ function Table({ changes, keyOf }: { changes: Audited[]; keyOf: (r: Audited) => 
 /** Name links to the changed object, if it has a view and was not deleted. */
 function Name({ of: r }: { of: Audited }) {
   const views: Record<string, string> = {
-    processor: href("/code", { name: r.name }), socket: href("/functions", { name: r.name }), queue: href("/queues", { name: r.name }), sink: href("/sinks", { name: r.name }), node: href("/nodes"),
+    processor: href("/code", { name: r.name }), socket: href("/functions", { name: r.name }), queue: href("/queues", { name: r.name }), source: href("/sources", { name: r.name }), sink: href("/sinks", { name: r.name }), node: href("/nodes"),
     secret: href("/secrets"), user: href("/users"),
   };
   const to = r.verb === "delete" ? undefined : views[kindName(r.kind)];

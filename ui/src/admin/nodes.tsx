@@ -12,6 +12,7 @@ import { Text } from "../common/text";
 import { Since } from "../common/time";
 import { href, Link } from "../router";
 import { confirmAction } from "../common/confirmation";
+import { Backup } from "./backup";
 import { Pools } from "./pools";
 
 /** Nodes shows the nodes, their slot assignments, the pools and the replicas. */
@@ -46,6 +47,7 @@ export function Nodes() {
           <Pools nodes={data.nodes ?? []} />
           <UnmetRequests processors={processors.data?.objects ?? []} />
           <Replicas network={data} />
+          {data.backup && <Backup backup={data.backup} />}
         </>
       )}
     </LiveData>

@@ -36,7 +36,7 @@ export function Sinks() {
             </div>
           ) : (
             <Empty title="No sinks yet">
-              <p>A sink exports completed calls and their results to a directory, PostgreSQL, Redis, S3, a URL or a socket:</p>
+              <p>A sink exports completed calls and their results to a directory, PostgreSQL, Redis, S3, a URL, a broker or a socket:</p>
               <Command>flowcli add sink results --to /var/results</Command>
             </Empty>
           )
@@ -136,7 +136,7 @@ function SinkDialog({ of, close }: { of?: ObjectJSON; close: () => void }) {
     <FormDialog title={of ? `Edit sink ${of.name}` : "Add a sink"} verb={of ? "Save" : "Add sink"} submit={save} close={close}>
       {!of && <label>Name <input name="name" required /></label>}
       <label>
-        Destination <input name="to" required defaultValue={of?.sink?.to} placeholder="/DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://BUCKET, https://HOST or socket:NAME" />
+        Destination <input name="to" required defaultValue={of?.sink?.to} placeholder="/DIRECTORY, postgres://USER@HOST/DATABASE, redis://HOST, s3://BUCKET, https://HOST, socket:NAME or connection:NAME/TOPIC" />
       </label>
       <label>
         Sockets to export, comma-separated (leave empty for all) <input name="sockets" defaultValue={of?.sink?.sockets?.join(", ")} placeholder="shop.*" />

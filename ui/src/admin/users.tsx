@@ -28,7 +28,7 @@ export function Users() {
   const remove = ({ id, name }: ObjectJSON) => {
     const own = tokens.data?.objects?.filter(({ token }) => token?.user === id).length;
     confirmAction(
-      `Delete user ${name}?`, `The user's ${count(own, "token")} will stop working. If the user owns plugs, schedules, sinks or unfinished workflows, the deletion is refused and lists them.`, "Delete user",
+      `Delete user ${name}?`, `The user's ${count(own, "token")} will stop working. If the user owns plugs, schedules, sources, sinks or unfinished workflows, the deletion is refused and lists them.`, "Delete user",
       () => act(callApi("Objects/Delete", { kind: "KIND_USER", name })),
     );
   };

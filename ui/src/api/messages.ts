@@ -38,6 +38,10 @@ export interface Methods {
   "Objects/Control": { request: ControlRequest; response: ObjectResponse };
   "Objects/Inspect": { request: InspectRequest; response: InspectResponse };
   "Objects/ListSchedules": { request: ListSchedulesRequest; response: ListSchedulesResponse };
+  "Objects/SetSchedule": { request: SetScheduleRequest; response: ScheduleInfo };
+  "Objects/PauseSchedule": { request: PauseScheduleRequest; response: ScheduleInfo };
+  "Objects/DeleteSchedule": { request: DeleteScheduleRequest; response: ScheduleInfo };
+  "Objects/BackfillSchedule": { request: BackfillScheduleRequest; response: BackfillScheduleResponse };
   "Objects/Topology": { request: TopologyRequest; response: TopologyResponse };
   "Objects/GetNetwork": { request: GetNetworkRequest; response: NetworkInfo };
   "Objects/ListSlots": { request: ListSlotsRequest; response: ListSlotsResponse };
@@ -74,6 +78,8 @@ export interface Methods {
   "Workflows/Pause": { request: SteerRequest; response: CallInfo };
   "Workflows/Resume": { request: SteerRequest; response: CallInfo };
   "Workflows/Answer": { request: AnswerRequest; response: CallInfo };
+  "Workflows/Ask": { request: AnswerRequest; response: SubmitResponse };
+  "Workflows/AnswerSocket": { request: AnswerSocketRequest; response: AnswerSocketResponse };
   "Workflows/GetQuestion": { request: QuestionRequest; response: Question };
   "Workflows/Get": { request: GetWorkflowRequest; response: WorkflowInfo };
   "Workflows/Check": { request: RunRequest; response: WorkflowInfo };
@@ -88,6 +94,8 @@ export interface Methods {
   "Actors/Delete": { request: DeleteActorRequest; response: ActorInfo };
   "Journals/Get": { request: GetJournalRequest; response: Journal };
   "Journals/Upgrade": { request: UpgradeRequest; response: Journal };
+  "Recordings/Get": { request: GetRecordingRequest; response: Recording };
+  "Recordings/GetProcessor": { request: GetRecordedProcessorRequest; response: RecordedProcessor };
   "Generators/Items": { request: ItemsRequest; response: ItemsResponse };
   "Metrics/Query": { request: QueryMetricsRequest; response: MetricsReport };
   "Metrics/Watch": { request: QueryMetricsRequest; response: MetricsReport };
@@ -178,7 +186,9 @@ export interface CallInfo {
   kind?: FunctionKind;
   mailboxKey?: string;
   leader?: string;
+  asked?: string;
   items?: string;
+  stepName?: string;
   stalled?: string;
   paused?: boolean;
   cause?: string;
@@ -234,6 +244,9 @@ export interface Awaited {
   path?: string;
   since?: string;
   until?: string;
+  replies?: boolean;
+  hasQuestion?: boolean;
+  question?: string;
 }
 
 export interface Progress {
@@ -243,7 +256,7 @@ export interface Progress {
   data?: string;
 }
 
-export type FunctionKind = "FUNCTION_PLAIN" | "FUNCTION_GENERATOR" | "FUNCTION_DURABLE" | "FUNCTION_METHOD" | "FUNCTION_READONLY_METHOD" | "FUNCTION_DURABLE_METHOD";
+export type FunctionKind = "FUNCTION_PLAIN" | "FUNCTION_GENERATOR" | "FUNCTION_DURABLE" | "FUNCTION_METHOD" | "FUNCTION_READONLY_METHOD" | "FUNCTION_DURABLE_METHOD" | "FUNCTION_STEP";
 
 export interface SubmitResponse {
   id?: string;
@@ -429,6 +442,7 @@ export interface ListCallsRequest {
   durable?: boolean;
   stalled?: boolean;
   tags?: string[];
+  approvals?: boolean;
 }
 
 export interface Sight {
@@ -712,6 +726,7 @@ export interface GetEditionRequest {
 
 export interface GetEditionResponse {
   edition?: number;
+  tables?: Record<string, number>;
 }
 
 export interface CreateRequest {
@@ -750,11 +765,12 @@ export interface Object {
   token?: Token;
   secret?: Secret;
   sink?: Sink;
+  source?: Source;
   joinToken?: JoinToken;
   quota?: Quota;
 }
 
-export type Kind = "KIND_UNSPECIFIED" | "KIND_QUEUE" | "KIND_PROCESSOR" | "KIND_SOCKET" | "KIND_PLUG" | "KIND_TASK" | "KIND_ARGUMENT" | "KIND_NODE" | "KIND_AGENT" | "KIND_WORKER" | "KIND_DEPLOYMENT" | "KIND_USER" | "KIND_ROLE" | "KIND_PRIVILEGE" | "KIND_NETWORK" | "KIND_SCHEDULER" | "KIND_TOKEN" | "KIND_SECRET" | "KIND_SINK" | "KIND_JOIN_TOKEN" | "KIND_QUOTA";
+export type Kind = "KIND_UNSPECIFIED" | "KIND_QUEUE" | "KIND_PROCESSOR" | "KIND_SOCKET" | "KIND_PLUG" | "KIND_TASK" | "KIND_ARGUMENT" | "KIND_NODE" | "KIND_AGENT" | "KIND_WORKER" | "KIND_DEPLOYMENT" | "KIND_USER" | "KIND_ROLE" | "KIND_PRIVILEGE" | "KIND_NETWORK" | "KIND_SCHEDULER" | "KIND_TOKEN" | "KIND_SECRET" | "KIND_SINK" | "KIND_SOURCE" | "KIND_JOIN_TOKEN" | "KIND_QUOTA";
 
 export interface Queue {
   qtype?: string;
@@ -849,6 +865,12 @@ export interface Processor {
   buildSecrets?: string[];
   requestedPartition?: number;
   manageSockets?: boolean;
+  canary?: string;
+  canaryRun?: CanaryRun;
+  lock?: string;
+  lockedBy?: string;
+  previousCommit?: string;
+  rolledBack?: boolean;
 }
 
 export interface Code {
@@ -870,6 +892,14 @@ export interface Override {
   code?: string;
   mixin?: boolean;
   version?: string;
+}
+
+export interface CanaryRun {
+  state?: string;
+  id?: string;
+  started?: string;
+  reason?: string;
+  added?: string[];
 }
 
 export interface Socket {
@@ -1079,6 +1109,10 @@ export interface Network {
   blobStore?: string;
   blobSecret?: string;
   keepBytes?: string;
+  backupTo?: string;
+  backupSecret?: string;
+  backupRecipients?: string[];
+  backupKeep?: string;
 }
 
 export interface Repository {
@@ -1100,6 +1134,7 @@ export interface OIDCSettings {
 
 export interface Scheduler {
   strategy?: string;
+  restricted?: boolean;
 }
 
 export interface Token {
@@ -1138,12 +1173,54 @@ export interface Sink {
   withBlobs?: boolean;
 }
 
+export interface Source {
+  from?: string;
+  to?: string;
+  format?: string;
+  start?: string;
+  paused?: boolean;
+  description?: string;
+  partition?: number;
+  starts?: string;
+  resumes?: string;
+  report?: SourceReport;
+}
+
+export interface SourceReport {
+  source?: string;
+  state?: string;
+  reason?: string;
+  since?: string;
+  counts?: SourceCounts;
+  lag?: string;
+  lags?: SourceLag[];
+  node?: string;
+  type?: string;
+}
+
+export interface SourceCounts {
+  calls?: string;
+  deadLetters?: string;
+  duplicates?: string;
+  possibleDuplicates?: string;
+  missed?: string;
+  last?: string;
+}
+
+export interface SourceLag {
+  name?: string;
+  lag?: string;
+  offset?: string;
+  reason?: string;
+}
+
 export interface JoinToken {
   scheduler?: string;
   value?: string;
   ends?: string;
   sealed?: string;
   fingerprint?: string;
+  maxNodes?: number;
 }
 
 export interface Quota {
@@ -1164,6 +1241,7 @@ export interface ObjectResponse {
   heldBytes?: string;
   pinned?: boolean;
   cancelled?: string[];
+  canary?: CanaryCounts;
 }
 
 export interface Gate {
@@ -1210,10 +1288,25 @@ export interface Arrival {
   expires?: string;
   content?: string;
   arguments?: Arguments;
+  routingKey?: string;
   trace?: string;
 }
 
 export type ArrivalState = "ARRIVAL_WAITING" | "ARRIVAL_CONSUMED" | "ARRIVAL_DEAD" | "ARRIVAL_CANCELLED";
+
+export interface CanaryCounts {
+  id?: string;
+  functions?: CanaryFunction[];
+  pinned?: string;
+}
+
+export interface CanaryFunction {
+  function?: string;
+  oldCalls?: string;
+  oldFailures?: string;
+  newCalls?: string;
+  newFailures?: string;
+}
 
 export interface UpdateRequest {
   kind?: Kind;
@@ -1225,6 +1318,7 @@ export interface UpdateRequest {
   expectCode?: string;
   oldPassword?: string;
   force?: boolean;
+  skipCanary?: boolean;
 }
 
 export interface DeleteRequest {
@@ -1260,6 +1354,8 @@ export interface ControlRequest {
   processor?: string;
   action?: string;
   force?: boolean;
+  skipCanary?: boolean;
+  followSettings?: boolean;
 }
 
 export interface InspectRequest {
@@ -1307,10 +1403,15 @@ export interface Project {
 export interface ListSchedulesRequest {
   socket?: string;
   next?: number;
+  named?: boolean;
+  name?: string;
+  rows?: number;
+  pageToken?: string;
 }
 
 export interface ListSchedulesResponse {
   schedules?: ScheduleInfo[];
+  nextPageToken?: string;
 }
 
 export interface ScheduleInfo {
@@ -1330,6 +1431,46 @@ export interface ScheduleInfo {
   skipped?: string;
   reason?: string;
   misfit?: string;
+  name?: string;
+  owner?: string;
+  args?: string;
+  kwargs?: string;
+}
+
+export interface SetScheduleRequest {
+  socket?: string;
+  name?: string;
+  cron?: string;
+  timezone?: string;
+  interval?: string;
+  overlap?: string;
+  data?: string;
+  positional?: string[];
+  named?: Record<string, string>;
+  order?: string[];
+}
+
+export interface PauseScheduleRequest {
+  socket?: string;
+  name?: string;
+  paused?: boolean;
+}
+
+export interface DeleteScheduleRequest {
+  socket?: string;
+  name?: string;
+}
+
+export interface BackfillScheduleRequest {
+  socket?: string;
+  name?: string;
+  since?: string;
+  until?: string;
+}
+
+export interface BackfillScheduleResponse {
+  ticks?: number;
+  calls?: number;
 }
 
 export interface TopologyRequest {
@@ -1418,6 +1559,7 @@ export interface NetworkInfo {
   backupAt?: string;
   levelDue?: string;
   pendingPartitions?: number;
+  backup?: BackupStatus;
 }
 
 export interface GroupInfo {
@@ -1434,6 +1576,19 @@ export interface GroupInfo {
   featureLevel?: number;
   lagging?: string[];
   logAhead?: string;
+}
+
+export interface BackupStatus {
+  to?: string;
+  state?: string;
+  position?: string;
+  lag?: string;
+  problem?: string;
+  baseAt?: string;
+  gapFrom?: string;
+  gapUntil?: string;
+  supersededBy?: string;
+  since?: string;
 }
 
 export interface ListSlotsRequest {
@@ -1859,6 +2014,22 @@ export interface AnswerRequest {
   answerId?: string;
 }
 
+export interface AnswerSocketRequest {
+  socket?: string;
+  tags?: string[];
+  all?: boolean;
+  event?: string;
+  data?: string;
+  refuse?: boolean;
+  reason?: string;
+  owner?: string;
+  answerId?: string;
+}
+
+export interface AnswerSocketResponse {
+  position?: Position;
+}
+
 export interface QuestionRequest {
   id?: string;
   event?: string;
@@ -2067,6 +2238,7 @@ export interface Turn {
   line?: string;
   unreadAnswers?: boolean;
   nextAnswer?: string;
+  attempt?: number;
 }
 
 export interface TurnInput {
@@ -2080,6 +2252,7 @@ export interface TurnInput {
   event?: string;
   by?: string;
   reason?: string;
+  ask?: string;
 }
 
 export type InputKind = "INPUT_OUTCOME" | "INPUT_EVENT" | "INPUT_CANCEL";
@@ -2102,6 +2275,10 @@ export interface Request {
   workflow?: string;
   tags?: string[];
   policy?: StepPolicy;
+  event?: string;
+  path?: string;
+  refusal?: string;
+  anyOwner?: boolean;
   socket?: string;
   name?: string;
   partition?: number;
@@ -2109,12 +2286,56 @@ export interface Request {
   call?: string;
 }
 
-export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL";
+export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL" | "REQUEST_STEP" | "REQUEST_ANSWER" | "REQUEST_ASK" | "REQUEST_ANSWER_SOCKET";
 
 export interface UpgradeRequest {
   id?: string;
   owner?: string;
   timeout?: string;
+}
+
+export interface GetRecordingRequest {
+  id?: string;
+  fromTurn?: number;
+}
+
+export interface Recording {
+  call?: CallInfo;
+  processor?: string;
+  function?: string;
+  code?: Code;
+  pinned?: boolean;
+  checkpoint?: string;
+  state?: string;
+  laterState?: boolean;
+  turns?: Turn[];
+  nextTurn?: number;
+  openTurn?: Turn;
+  seed?: string;
+  round?: number;
+  version?: number;
+  runtime?: string;
+}
+
+export interface GetRecordedProcessorRequest {
+  processor?: string;
+}
+
+export interface RecordedProcessor {
+  name?: string;
+  code?: Code;
+  since?: string;
+  appPrefix?: string;
+  env?: string[];
+  secrets?: string[];
+  sockets?: RecordedSocket[];
+}
+
+export interface RecordedSocket {
+  name?: string;
+  function?: string;
+  kind?: FunctionKind;
+  retired?: boolean;
 }
 
 export interface ItemsRequest {

@@ -6,6 +6,8 @@ import { storageKey } from "./base";
  * It is not a cookie, because browsers send a host's cookies to all of its ports.
  */
 const tokenKey = storageKey("flow token");
+/** The workflow editor's pinned values. They can be results that only this user may read. */
+export const pinsKey = storageKey("flow pins");
 /** The lifetime of a browser login, in milliseconds. */
 export const loginLifetime = `${12 * 3_600_000}`;
 
@@ -37,6 +39,7 @@ export const token = (): string => session.token;
 /** logIn sets the token for this tab and for tabs opened later. An empty token logs out. */
 export function logIn(newToken: string): void {
   try {
+    if (newToken !== session.token) sessionStorage.removeItem(pinsKey);
     sessionStorage.setItem(tokenKey, newToken);
   } catch {
     // the token lasts until the page is reloaded

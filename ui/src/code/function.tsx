@@ -44,15 +44,15 @@ export function FunctionSource(props: Props) {
   );
 }
 
-/** FunctionBody shows a function's source code, and lets the user override it. */
-export function FunctionBody(props: Props) {
+/** FunctionBody shows a function's source code, and lets the user override it. If it fills a `page`, it also uses the editor for reading. */
+export function FunctionBody({ page = false, ...props }: Props & { page?: boolean }) {
   const { of: { id = "", task = {} }, processor } = props;
   const override = overrideOf(props);
   const [overrideCode, now] = [override?.code ?? "", override?.code || task.source || ""];
   const [unsaved, setUnsaved] = useUnsaved(id);
   const [patching, setPatching] = useState(false);
   const { act, busy, error, problem } = useAction();
-  const Editor = useEditor(!!unsaved);
+  const Editor = useEditor(page || !!unsaved);
   const save = (code: string, expectCode: string) =>
     act(callApi("Objects/Update", { kind: "KIND_TASK", name: id, object: { kind: "KIND_TASK", task: { code } }, fields: ["task.code"], expectCode }).then(() => setUnsaved(undefined)));
   const access = { permission: "EDIT_PROCESSOR_CODE", on: processor.name };
@@ -83,11 +83,11 @@ export function FunctionBody(props: Props) {
           Override version {override.version} {task.code === overrideCode ? "is running" : "will run"} instead of the repository's code. Commit it to make it permanent.
         </p>
       )}
-      <LongText>{now || "The source code is not available."}</LongText>
+      {page && Editor && now ? <Editor.default key={now} text={now} readOnly focus={false} changed={() => {}} error={undefined} /> : <LongText>{now || "The source code is not available."}</LongText>}
       {problem}
       {!processor.processor?.builtinEcho && (
         <div className="actions">
-          <ActionButton {...access} onClick={() => (editsModule ? navigate(href("/write", { name: processor.name })) : setUnsaved({ text: now, seen: overrideCode }))}>Edit</ActionButton>
+          <ActionButton {...access} onClick={() => (editsModule ? navigate(href("/write", { name: processor.name, fn: task.function })) : setUnsaved({ text: now, seen: overrideCode }))}>Edit</ActionButton>
           {override && task.source && <button onClick={() => setPatching(true)}>Export as patch…</button>}
           {override && !override.mixin && (
             <ActionButton {...access} onClick={() => confirmAction("Remove the override?", "The repository's code will run again. The override stays in the version history.", "Remove override", () => save("", overrideCode))}>

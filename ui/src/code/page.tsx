@@ -12,6 +12,7 @@ import { repositoryCommit, shortCommit } from "./commit";
 import { FunctionSource } from "./function";
 import { pinCommit, Versions } from "./versions";
 import { BuildLog } from "../common/traceback";
+import { CanaryOutcomes, CanarySetting, Lock, Rollback, rolloutState } from "./rollout";
 import { addSlots, autoText, requestedSlots } from "./slots";
 
 /** Code shows each processor's running commit and the progress of a rollout on each node. */
@@ -86,6 +87,7 @@ function ProcessorDetails({ data }: { data: ObjectResponse }) {
               Roll out {p.branch || "the branch"}
             </ActionButton>
           )}
+          <Rollback name={object.name ?? ""} p={p} act={act} />
           {suspended ? (
             <ActionButton permission={object.status === "paused" ? "RESUME_PROCESSOR" : "START_PROCESSOR"} on={object.name} onClick={() => control(object.status === "paused" ? "resume" : "start")}>
               {object.status === "paused" ? "Resume" : "Start"}
@@ -123,9 +125,10 @@ function ProcessorDetails({ data }: { data: ObjectResponse }) {
             <dt>Commit</dt>
             <dd>
               {commit(runningCommit)}
-              {p.serving && <span className={nextFailed ? "bad" : "warn"}> → {commit(p.resolvedCommit)} {nextFailed ? "failed to start" : "rolling out"}</span>}
+              {p.serving && <span className={nextFailed ? "bad" : "warn"}> → {commit(p.resolvedCommit)} {rolloutState(p, nextFailed)}</span>}
               {p.commit && <span className="muted"> pinned: new commits are not deployed until you roll out the branch</span>}
             </dd>
+            <CanarySetting name={object.name ?? ""} p={p} />
           </>
         )}
         {!!p.needs?.length && (
@@ -162,7 +165,9 @@ function ProcessorDetails({ data }: { data: ObjectResponse }) {
         <dd>
           <Link to={href("/flows", { processor: object.name, as: "table", sort: "Queued" })}>{count(data.held, "unfinished call")}</Link>
         </dd>
+        <Lock name={object.name ?? ""} p={p} act={act} />
       </dl>
+      <CanaryOutcomes p={p} counts={data.canary} />
       <h3>Deployments</h3>
       {deployments.length === 0 && <p className="muted">This processor has no slots on any node.</p>}
       <table>

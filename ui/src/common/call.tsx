@@ -1,5 +1,6 @@
 import type { Arguments, CallInfo, FlowSocket } from "../api/messages";
 import { href, Link } from "../router";
+import { waitingForWorkflow } from "./cause";
 import { fromBase64, Text } from "./text";
 
 /** shortId returns the first and last group of a UUID, such as 01a2b13d-a5b670bd0001. Other IDs are unchanged. */
@@ -29,8 +30,9 @@ export const isMember = (call: CallInfo): boolean => !!call.isWorkflow && !!call
 export const isDurable = (call: CallInfo): boolean => !!call.kind?.includes("DURABLE");
 export const isActorCall = (call: CallInfo): boolean => !!call.kind?.endsWith("METHOD");
 
-/** CallTarget links to a call's socket, or to a workflow's tree. */
+/** CallTarget links to a call's socket, to a workflow's tree, or to the call that an ask was sent to. */
 export function CallTarget({ of }: { of: CallInfo | undefined }) {
+  if (of?.asked) return <Link to={href(`/calls/${of.asked}`)} title="Ask"><Text>{of.socket}</Text></Link>;
   if (!of?.isWorkflow) return <SocketLink name={of?.socket} />;
   return (
     <Link to={href(`/calls/${of.id}`)} title="Workflow">
@@ -40,8 +42,20 @@ export function CallTarget({ of }: { of: CallInfo | undefined }) {
   );
 }
 
-/** stateOf returns a call's state, or "waiting" for a workflow that awaits approval. */
-export const stateOf = (call: CallInfo): string | undefined => (call.awaits?.length ? "waiting" : call.state);
+/** approvalsOf returns the events that a call waits for, except the messages to which its function replies. */
+export const approvalsOf = (call: CallInfo) => (call.awaits ?? []).filter(({ replies }) => !replies);
+
+/** stateOf returns a call's state as `flowcli ls calls` prints it. A call that awaits approval is "waiting", like its part in `flowcli workflow show`. */
+export function stateOf(call: CallInfo): string | undefined {
+  if (ended(call.state)) return call.state;
+  if (call.stalled) return "stalled";
+  if (call.paused || (call.isWorkflow && call.cause === "paused")) return "paused";
+  if (call.held === "delayed") return "delayed";
+  return approvalsOf(call).length ? "waiting" : call.state;
+}
+
+/** waitReasonOf returns what a call waits for. The node would name a call's own workflow only by its ID. */
+export const waitReasonOf = (call: CallInfo): string | undefined => (call.workflow && call.cause === "running" ? waitingForWorkflow : call.waiting);
 
 /** formatArguments formats arguments as in a function call. */
 export function formatArguments(of: Arguments | undefined): string {
@@ -71,7 +85,7 @@ export function CallResult({ of }: { of: CallInfo }) {
       </>
     );
   }
-  if (of.waiting) return <Text className="muted">{of.waiting}</Text>;
+  if (of.waiting) return <Text className="muted">{waitReasonOf(of)}</Text>;
   if (of.result !== undefined) return <Text className="mono">{cut(of.result)}</Text>;
   return of.resultSize ? <span className="muted">{Number(of.resultSize).toLocaleString()} bytes</span> : null;
 }

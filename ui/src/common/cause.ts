@@ -8,11 +8,14 @@ const labels: Record<string, string> = {
 const stuck = new Set(["processor_deleted", "build_failed", "blocked", "no_cpu", "no_slot", "host_gone", "no_leader"]);
 const slow = new Set(["gate", "paused", "stopped", "rate_limited", "no_worker", "no_resource", "quota", "retry"]);
 
+export const waitingForWorkflow = "waiting for its workflow";
+
 export const causeLabel = (cause: string | undefined): string => (cause ? (labels[cause] ?? cause.replaceAll("_", " ")) : "starting");
 export const causeTone = (cause: string | undefined): string => (stuck.has(cause ?? "") ? "bad" : slow.has(cause ?? "") ? "warn" : "plain");
 
-/** causeText returns Explain's text without a prefix that repeats the cause's label. */
+/** causeText returns Explain's text without a prefix that repeats the cause's label, and without the ID of a call's own workflow. */
 export const causeText = (cause: string | undefined, text = ""): string => {
+  if (text.startsWith("the function returned workflow ")) return waitingForWorkflow;
   // Nodes of older releases write "held back" instead of "backpressure".
   const prefix = [`${causeLabel(cause)}: `, "held back: "].find((p) => text.startsWith(p));
   return text.slice(prefix?.length);

@@ -8,27 +8,21 @@ import { visible } from "./text";
 /** Each state has an icon as well as a color, for color-blind users. */
 const icons: Record<string, string> = {
   finished: "✓", failed: "✗", expired: "✗", cancelled: "⊘", running: "●", queued: "…", received: "…", waiting: "◔",
-  up: "●", down: "✗", ready: "✓", starting: "…", building: "…", paused: "‖", stopped: "■", deleting: "⊘", on: "●", off: "■", behind: "…",
-  answered: "✓", over: "✓", "taken over": "✓", refused: "✗", sleeping: "◔",
+  up: "●", down: "✗", ready: "✓", ok: "✓", starting: "…", building: "…", paused: "‖", stopped: "■", deleting: "⊘", on: "●", off: "■", behind: "…",
+  answered: "✓", over: "✓", "taken over": "✓", refused: "✗", sleeping: "◔", delayed: "◔", stalled: "✗", failing: "✗",
 };
 const tones: Record<string, string> = {
-  finished: "good", ready: "good", up: "good", on: "good", failed: "bad", expired: "bad", down: "bad", running: "busy", starting: "warn", building: "warn",
-  paused: "warn", waiting: "warn", behind: "warn", answered: "good", over: "good", refused: "bad", sleeping: "busy",
+  finished: "good", ready: "good", ok: "good", up: "good", on: "good", failed: "bad", expired: "bad", down: "bad", running: "busy", starting: "warn", building: "warn",
+  paused: "warn", waiting: "warn", behind: "warn", answered: "good", over: "good", refused: "bad", sleeping: "busy", stalled: "bad", failing: "bad",
 };
 
-/** Display names for the states of workflow parts. */
-const stateLabels: Record<string, string> = {
-  "not begun": "pending", "taken over": "reused", over: "elapsed", answered: "approved", refused: "rejected", "not answered": "not approved",
-};
-
-export const stateLabel = (state: string): string => stateLabels[state] ?? state;
-
+/** State shows a state with the word that `flowcli` prints for it. */
 export function State({ of }: { of: string | undefined }) {
   const state = of || "unknown";
   return (
     <span className={`state ${tones[state] ?? "plain"}`}>
       <i aria-hidden="true">{icons[state] ?? "·"}</i>
-      {stateLabel(state)}
+      {state}
     </span>
   );
 }

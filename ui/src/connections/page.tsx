@@ -9,6 +9,7 @@ import { Table } from "../common/table";
 import { Text } from "../common/text";
 import { href, Link, useQueryFlag } from "../router";
 import { deleteProcessor, documentOf, ignoring, useProcessors } from "../workflow/saved";
+import { TestDialog } from "./test-dialog";
 import { isConnection, typeOf, types, type ConnectionType } from "./types";
 
 /** settingsOf parses a list of VARIABLE=VALUE entries. A secret without "=" has the variable's name. */
@@ -18,11 +19,12 @@ const entriesOf = (settings: Map<string, string>): string[] => [...settings].map
 /** secretName returns the name of the secret that this page creates for a connection's variable. */
 const secretName = (connection: string, variable: string): string => `${connection}-${variable.toLowerCase().replaceAll("_", "-")}`;
 
-/** Connections lists, adds, edits and deletes the processors of built-in functions. */
+/** Connections lists, adds, tests, edits and deletes the processors of built-in functions. */
 export function Connections() {
   const live = useProcessors(10_000);
   const [adding, setAdding] = useQueryFlag("new");
   const [editing, setEditing] = useState<ObjectJSON>();
+  const [testing, setTesting] = useState<ObjectJSON>();
   const { act, problem } = useAction();
   const all = live.data?.objects ?? [];
   const remove = ({ name = "", processor }: ObjectJSON) => {
@@ -47,6 +49,7 @@ export function Connections() {
     Object.keys(typeOf(connection)?.steps ?? {}).map((name, i) => <span key={name}>{i > 0 && ", "}<Link to={href("/functions", { name: `${connection.name}.${name}` })}>{name}</Link></span>);
   const buttons = (connection: ObjectJSON) => (
     <>
+      <ActionButton permission="RUN_TASK" on={`${connection.name}.check`} className="quiet" onClick={() => setTesting(connection)}>Test</ActionButton>
       <ActionButton permission="UPDATE_PROCESSOR" on={connection.name} className="quiet" onClick={() => setEditing(connection)}>Edit…</ActionButton>
       <ActionButton permission="DELETE_PROCESSOR" on={connection.name} className="quiet" onClick={() => remove(connection)}>Delete…</ActionButton>
     </>
@@ -55,7 +58,7 @@ export function Connections() {
     <section>
       <header className="title">
         <h1>Connections</h1>
-        <span className="muted">APIs, databases, email and files that workflows use without code</span>
+        <span className="muted">APIs, databases, brokers, email and files that workflows use without code</span>
         <div className="actions">
           <ActionButton permission="ADD_PROCESSOR" onClick={() => setAdding(true)}>Add connection…</ActionButton>
         </div>
@@ -81,6 +84,7 @@ export function Connections() {
         }
       </LiveData>
       {adding && <ConnectionDialog close={() => setAdding(false)} />}
+      {testing && <TestDialog of={testing} close={() => setTesting(undefined)} />}
       {editing && <ConnectionDialog of={editing} close={() => setEditing(undefined)} />}
     </section>
   );

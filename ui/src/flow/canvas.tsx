@@ -11,6 +11,8 @@ import { Plug, type PlugEdge } from "./plug";
 import { loadOn } from "./plug-load";
 import { useDisabledReason } from "../common/action";
 import { fanouts, QueueBox, type QueueNode } from "./fanout";
+import type { Feed } from "./feeds";
+import { SourceBox, sourceBoxes, type SourceNode } from "./source-box";
 import { useDrag } from "./dragging";
 import type { Layout } from "./positions";
 import { causeTone } from "../common/cause";
@@ -18,13 +20,14 @@ import { manyBoxes } from "./layout";
 import { isErrorPlug } from "./plug-types";
 import { useVitals, VitalsContext } from "./vitals";
 
-const nodeTypes = { socket: Box, queue: QueueBox };
+const nodeTypes = { socket: Box, queue: QueueBox, feed: SourceBox };
 const edgeTypes = { plug: Plug };
 
-const toneOf = (node: BoxNode | QueueNode): string => (node.type === "socket" ? causeTone(node.data.socket.oldest?.cause) : "");
+const toneOf = (node: BoxNode | QueueNode | SourceNode): string => (node.type === "socket" ? causeTone(node.data.socket.oldest?.cause) : "");
 
 interface Props {
   flow: TopologyResponse;
+  feeds: Feed[];
   places: Positions;
   at: string;
   placing: Layout;
@@ -42,13 +45,13 @@ export default function Canvas(drawn: Props) {
 /** WithVitals is a separate component, so that new metrics render only the boxes again. */
 const WithVitals = ({ children }: { children: ReactNode }) => <VitalsContext value={useVitals(!useZoomedOut())}>{children}</VitalsContext>;
 
-function Graph({ flow, places, at, placing: { manual, move, resetLayout } }: Props) {
+function Graph({ flow, feeds, places, at, placing: { manual, move, resetLayout } }: Props) {
   const byName = useMemo(() => new Map((flow.sockets ?? []).map((socket) => [socket.name ?? "", socket])), [flow]);
   const { fitView } = useReactFlow();
   const afar = useZoomedOut();
   const frame = useRef<HTMLDivElement>(null);
   const mayMove = !useDisabledReason({ permission: "UPDATE_SOCKET" });
-  const [moving, change] = useDrag<BoxNode | QueueNode>(move, (id) => setQuery({ at: id }, true));
+  const [moving, change] = useDrag<BoxNode | QueueNode | SourceNode>(move, (id) => setQuery({ at: id }, true));
   // In a large graph, zoom to the selected box. Boxes are unreadable when zoomed out, and are not rendered off
   // screen.
   const large = byName.size > manyBoxes;
@@ -83,8 +86,9 @@ function Graph({ flow, places, at, placing: { manual, move, resetLayout } }: Pro
   const edges = useMemo(() => (flow.plugs ?? []).map((plug) => edgeOf(plug, byName.get(plug.source ?? ""), byName.get(plug.target ?? ""))), [flow.plugs, byName]);
   const all = useMemo(() => {
     const queues = fanouts([...byName.values()], places);
-    return { nodes: [...nodes, ...queues.nodes], edges: [...edges, ...queues.edges] };
-  }, [nodes, edges]);
+    const sources = sourceBoxes(feeds, places);
+    return { nodes: [...nodes, ...queues.nodes, ...sources.nodes], edges: [...edges, ...queues.edges, ...sources.edges] };
+  }, [nodes, edges, feeds]);
   return (
     <ZoomedOut value={afar}>
       <div className="canvas" ref={frame}>

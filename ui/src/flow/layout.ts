@@ -1,6 +1,7 @@
 import { useEffect, useState } from "react";
 import type { FlowSocket, TopologyResponse } from "../api/messages";
 import { trusted } from "../live/trusted-types";
+import type { Feed } from "./feeds";
 import type { Positions, Shape } from "./placement";
 import workerURL from "./layout.worker?worker&url";
 import { handleIndex, plugTypes } from "./plug-types";
@@ -38,8 +39,9 @@ export const manyBoxes = 40;
 /** Whether each socket had waiting calls when first seen. Using live values would keep changing the layout. */
 const waited = new Map<string | undefined, boolean>();
 
-export function shapeOf({ sockets = [], plugs = [] }: TopologyResponse): Shape {
+export function shapeOf({ sockets = [], plugs = [] }: TopologyResponse, feeds: Feed[] = []): Shape {
   const bound = sockets.flatMap((socket): Shape["edges"] => (queueOf(socket) ? [[queueOf(socket) ?? "", socket.name ?? ""]] : []));
+  for (const { id, targets } of feeds) for (const { name = "" } of targets) bound.push([id, name]);
   for (const { id, oldest } of sockets) if (!waited.has(id)) waited.set(id, !!oldest);
   const urgent = ({ id }: FlowSocket) => sockets.length > manyBoxes && waited.get(id);
   const takes = new Map(sockets.map((socket) => [socket.name, socket.arguments]));

@@ -1,9 +1,11 @@
-import { useEffect } from "react";
+import { useEffect, useMemo } from "react";
 import type { TopologyResponse } from "../api/messages";
 import { count } from "../common/count";
 import { loadable } from "../common/loadable";
 import { Command, Empty, ErrorMessage, LiveData } from "../common/components";
 import { setQuery, href, Link, useRoute } from "../router";
+import { useSources } from "../sources/live";
+import { feedsOf } from "./feeds";
 import { GraphPlaceholder } from "./placeholder";
 import { useTopology } from "./topology";
 import { omittedCount } from "./pinning";
@@ -94,12 +96,14 @@ function size(data: TopologyResponse): string {
 
 /** Graph starts the layout while the canvas code is still loading. */
 function Graph({ view, flow, at, Canvas }: { view: string; flow: TopologyResponse; at: string; Canvas: ReturnType<typeof useCanvas> }) {
-  const placing = usePositions(view, flow);
+  const sources = useSources().data?.objects;
+  const feeds = useMemo(() => feedsOf(sources ?? [], flow.sockets ?? []), [sources, flow]);
+  const placing = usePositions(view, flow, feeds);
   if (!Canvas || !placing.places) return <GraphPlaceholder sockets={flow.sockets?.length} />;
   return (
     <div>
       {placing.error && <ErrorMessage error={placing.error} />}
-      <Canvas.default flow={flow} places={placing.places} placing={placing} at={at} />
+      <Canvas.default flow={flow} feeds={feeds} places={placing.places} placing={placing} at={at} />
     </div>
   );
 }

@@ -1,7 +1,7 @@
 import { useState } from "react";
 import type { TopologyResponse } from "../api/messages";
 import { useLive } from "../live/live";
-import { CallLink, CallResult } from "../common/call";
+import { CallLink, CallResult, stateOf } from "../common/call";
 import { ActionButton, useAction } from "../common/action";
 import { causeTone } from "../common/cause";
 import { RecentCalls } from "../metrics/charts";
@@ -117,7 +117,7 @@ export function SocketPanel({ name, flow }: { name: string; flow: TopologyRespon
             <ul className="latest">
               {data.calls.map((call) => (
                 <li key={call.id} className="call">
-                  <State of={call.state} /> <CallLink id={call.id} />{" "}
+                  <State of={stateOf(call)} /> <CallLink id={call.id} />{" "}
                   <span className="muted">
                     <Time at={call.received} />
                   </span>

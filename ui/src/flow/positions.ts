@@ -2,6 +2,7 @@ import { useMemo, useRef, useState } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
 import type { Point, TopologyResponse } from "../api/messages";
 import { refresh } from "../live/live";
+import type { Feed } from "./feeds";
 import { arranged, type Positions } from "./placement";
 import { shapeOf, useLayout } from "./layout";
 
@@ -27,11 +28,11 @@ export interface Layout {
 const localOverrideMillis = 5000;
 
 /** usePositions stores a view's box positions on the server, so that all users see the same layout. */
-export function usePositions(view: string, flow: TopologyResponse): Layout {
+export function usePositions(view: string, flow: TopologyResponse, feeds: Feed[] = []): Layout {
   const [own, setOwn] = useState(new Map<string, Point | undefined>());
   const [error, setError] = useState<ApiError>();
   const sent = useRef(Promise.resolve());
-  const shape = shapeOf(flow);
+  const shape = shapeOf(flow, feeds);
   const laid = useLayout(shape);
   const fixed: Positions = {};
   for (const { name = "", place } of flow.sockets ?? []) {

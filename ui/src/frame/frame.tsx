@@ -75,6 +75,7 @@ function NewMenu() {
       <Link to={href("/deploy")}>Functions from a repository</Link>
       <Link to={href("/workflows/edit")}>Workflow</Link>
       <Link to={href("/connections", { new: "yes" })}>Connection</Link>
+      <Link to={href("/sources", { new: "yes" })}>Source</Link>
       <Link to={href("/flows", { mode: "edit" })}>Flow</Link>
       <Link to={href("/schedules", { new: "yes" })}>Schedule</Link>
       <Link to={href("/secrets", { new: "yes" })}>Secret</Link>
@@ -101,14 +102,18 @@ function Health({ network, lost, at }: { network: NetworkInfo | undefined; lost:
   );
 }
 
-/** NetworkAlert reports a paused network, unreachable nodes and groups without a quorum. */
+/** NetworkAlert reports a paused network, a backup that lags, unreachable nodes and groups without a quorum. */
 function NetworkAlert({ network }: { network: NetworkInfo }) {
   const groups = (network.groups ?? []).filter((group) => group.problem);
   const unreachableNodes = network.unreachable ?? [];
-  if (groups.length === 0 && unreachableNodes.length === 0 && !network.paused) return null;
+  const { state, lag, supersededBy } = network.backup ?? {};
+  const lagging = state !== "held" && !supersededBy && Number(lag ?? 0) > 5 * 60_000;
+  if (groups.length === 0 && unreachableNodes.length === 0 && !network.paused && !lagging) return null;
   return (
     <div className="trouble" role="alert">
-      {network.paused && <div>The network is paused. Calls wait until you run <code>flowcli network resume</code>.</div>}
+      {supersededBy && <div>A standby has replaced this network, as network {supersededBy}. This network stays paused.</div>}
+      {lagging && <div>The backup is {age(Number(lag))} behind. <Link to={href("/nodes")}>Show details</Link></div>}
+      {network.paused && !supersededBy && <div>The network is paused. Calls wait until you run <code>flowcli network resume</code>.</div>}
       {unreachableNodes.length > 0 && (
         <div>
           Cannot reach {unreachableNodes.join(", ")}.

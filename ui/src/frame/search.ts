@@ -14,6 +14,7 @@ const kinds: [Kind, string, (name: string) => string][] = [
   ["KIND_SOCKET", "function", (name) => href("/functions", { name })],
   ["KIND_PROCESSOR", "processor", (name) => href("/code", { name })],
   ["KIND_QUEUE", "queue", (name) => href("/queues", { name })],
+  ["KIND_SOURCE", "source", (name) => href("/sources", { name })],
   ["KIND_SINK", "sink", (name) => href("/sinks", { name })],
   ["KIND_NODE", "node", () => href("/nodes")],
 ];

@@ -1,5 +1,5 @@
 import {
-  IconWarning, IconActor, IconSchedule, IconDatabase, IconExport, IconCommit, IconHistory, IconKey, IconOverview, IconFunction,
+  IconWarning, IconActor, IconSchedule, IconDatabase, IconExport, IconImport, IconCommit, IconHistory, IconKey, IconOverview, IconFunction,
   IconRun, IconFlow, IconNode, IconWorkflow, IconQueue, IconApproval, IconUsers, IconConnection, type Icon,
 } from "../common/icons";
 
@@ -21,6 +21,7 @@ export const views: View[] = [
   { path: "/flows", name: "Flows", group: "Build", key: "f", icon: IconFlow },
   { path: "/schedules", name: "Schedules", group: "Build", key: "s", icon: IconSchedule },
   { path: "/connections", name: "Connections", group: "Build", key: "i", icon: IconConnection },
+  { path: "/sources", name: "Sources", group: "Build", key: "r", icon: IconImport },
   { path: "/code", name: "Code", group: "Build", key: "o", icon: IconCommit },
   { path: "/runs", name: "Runs", group: "Monitor", key: "c", icon: IconRun },
   { path: "/failures", name: "Failures", group: "Monitor", key: "d", icon: IconWarning },

@@ -6,7 +6,7 @@ import { shortCommit } from "../code/commit";
 import { FunctionBody } from "../code/function";
 import { autoText, requestedSlots } from "../code/slots";
 import { ActionButton, useAction } from "../common/action";
-import { CallLink, ended, shortId } from "../common/call";
+import { CallLink, ended, shortId, stateOf } from "../common/call";
 import { causeTone } from "../common/cause";
 import { Empty, LiveData } from "../common/components";
 import { count } from "../common/count";
@@ -20,7 +20,7 @@ import { Remedy } from "../pages/call-links";
 import { CallList } from "../pages/calls";
 import { Log } from "../waterfall/log";
 import { href, Link, setQuery, useQueryFlag, useRoute } from "../router";
-import { RunPanel } from "../run/panel";
+import { CodeRunPanel, RunPanel } from "../run/panel";
 import { FunctionOverview } from "./overview";
 import { Settings, Triggers } from "./settings";
 
@@ -47,7 +47,7 @@ function Details({ data }: { data: ObjectResponse }) {
   const action = socket?.status === "paused" ? "resume" : socket?.status === "stopped" ? "start" : "pause";
   const runButton = useRef<HTMLButtonElement>(null);
   return (
-    <div className="function-page">
+    <div className={tab === "code" ? "function-page code-page" : "function-page"}>
       <section>
         <header className="title">
           <h1><Text>{name}</Text></h1>
@@ -62,9 +62,11 @@ function Details({ data }: { data: ObjectResponse }) {
                 {action === "pause" ? <><IconPause /> Pause</> : action === "start" ? "Start" : "Resume"}
               </ActionButton>
             )}
-            <ActionButton ref={runButton} permission="RUN_TASK" on={name} className={running ? "" : "main"} aria-keyshortcuts="r" aria-expanded={running} onClick={() => setRunning(!running)}>
-              <IconRun /> Run…
-            </ActionButton>
+            {tab !== "code" && (
+              <ActionButton ref={runButton} permission="RUN_TASK" on={name} className={running ? "" : "main"} aria-keyshortcuts="r" aria-expanded={running} onClick={() => setRunning(!running)}>
+                <IconRun /> Run…
+              </ActionButton>
+            )}
           </div>
         </header>
         {problem}
@@ -80,11 +82,11 @@ function Details({ data }: { data: ObjectResponse }) {
         {tab === "" && <FunctionOverview name={name} health={health} processor={processor} />}
         {tab === "runs" && <Runs name={name} />}
         {tab === "logs" && <Logs name={name} />}
-        {tab === "code" && (task && processor ? <div className="function"><FunctionBody of={task} processor={processor} /></div> : flow && <Empty title="The source code is not available">Viewing code requires the VIEW_PROCESSOR_CODE permission.</Empty>)}
+        {tab === "code" && (task && processor ? <div className="function"><FunctionBody of={task} processor={processor} page /></div> : flow && <Empty title="The source code is not available">Viewing code requires the VIEW_PROCESSOR_CODE permission.</Empty>)}
         {tab === "triggers" && socket && <Triggers socket={socket} plugs={flow?.plugs ?? []} processor={processor} />}
         {tab === "settings" && socket && <Settings socket={socket} spec={spec} processor={processor} />}
       </section>
-      {running && <RunPanel socket={name} close={() => (setRunning(false), runButton.current?.focus())} />}
+      {tab === "code" ? <CodeRunPanel socket={name} /> : running && <RunPanel socket={name} close={() => (setRunning(false), runButton.current?.focus())} />}
     </div>
   );
 }
@@ -140,7 +142,7 @@ function Logs({ name }: { name: string }) {
             <div className="filters">
               <select aria-label="Call" value={id} onChange={(event) => setQuery({ call: event.target.value }, true)}>
                 {!call && <option value={id}>{shortId(id)}</option>}
-                {calls.map((one) => <option key={one.id} value={one.id}>{exact(one.received ?? "0").slice(0, 19)} UTC, {one.state}</option>)}
+                {calls.map((one) => <option key={one.id} value={one.id}>{exact(one.received ?? "0").slice(0, 19)} UTC, {stateOf(one)}</option>)}
               </select>
               <CallLink id={id} />
             </div>

@@ -19,7 +19,7 @@ export const formatCount = (n: number): string => (n < 100_000 ? n.toLocaleStrin
 export const formatLatency = (ms: number | undefined): string => (ms === undefined ? "–" : ms < 1 ? `${Number(ms.toFixed(2))} ms` : formatDuration(ms));
 
 export const outcomes: Line[] = [
-  { name: "Succeeded", tone: "succeeded", measure: succeeded },
+  { name: "Finished", tone: "succeeded", measure: succeeded },
   { name: "Cancelled", tone: "cancelled", measure: cancelled },
   { name: "Failed", tone: "failed", measure: errors },
 ];
@@ -39,7 +39,7 @@ export function useTimeline(report: MetricsReport, marks: Mark[] = []): Timeline
 export function useDeployments(processor: string | undefined, version: string, wanted = true): Mark[] {
   const changes = useOnce("Access/ListAudit", wanted ? { kind: "KIND_PROCESSOR", name: processor, rows: 200 } : undefined, { version }).data?.changes ?? [];
   return changes
-    .filter(({ commit }) => commit)
+    .filter(({ commit, name }) => commit && !name?.startsWith("builtin:")) // the node deploys its own processor for expressions
     .filter((change, i, all) => change.commit !== all.slice(i + 1).find(({ name }) => name === change.name)?.commit)
     .map(({ time, name, commit }) => ({ at: millis(time), label: `${processor ? "Deployed" : name} ${shortCommit(commit)}` }));
 }

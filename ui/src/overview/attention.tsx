@@ -28,15 +28,15 @@ const day = 86_400_000;
 /** Failures take at most this many rows, so that they cannot push the other causes out of view. */
 const maxFailures = 3;
 
-/** useHealth returns the least healthy functions, and how many are failing or have a backlog. */
-export const useHealth = () => useLive("Metrics/GetHealth", { rows: 20 }, 3000);
-
 /** rollout describes a processor that failed to start or is deploying a commit. */
 function rollout({ id, name, status, message, processor }: ObjectJSON, deployments: ObjectJSON[]): Item {
   const item = { key: `rollout ${id}`, icon: IconCommit, tone: "bad", action: "View log", to: href("/code", { name }) } as const;
   const lastLine = (log = "") => log.trim().split("\n").at(-1) ?? "";
   if (status === "failed") return { ...item, title: `${name} failed to start`, detail: lastLine(message) };
   const commit = shortCommit(processor?.resolvedCommit);
+  const { state, reason = "" } = processor?.canaryRun ?? {};
+  if (state === "rejected") return { ...item, action: "View", title: `${name}: commit ${commit} was rejected as a canary`, detail: lastLine(reason) };
+  if (state === "running") return { ...item, tone: "busy", action: "View", title: `${name} runs ${commit} as a canary`, detail: `${shortCommit(processor?.serving?.commit)} serves the other runs` };
   const own = deployments.filter(({ deployment }) => deployment?.processor === id);
   const failed = own.filter(({ deployment }) => deployment?.nextStatus === "failed");
   if (failed.length === 0) return { ...item, tone: "busy", action: "View", title: `${name} is rolling out ${commit}`, detail: `${shortCommit(processor?.serving?.commit)} serves calls until then` };
@@ -54,17 +54,22 @@ function failures(failing: SocketHealth[], groups: DeadGroup[], since: string): 
   });
 }
 
-/** Attention lists failures, failed rollouts, approvals, backlogs and skipped schedule ticks. */
-export function Attention() {
-  const health = useHealth().data?.sockets ?? [];
+/** useAttention returns the causes for attention. The heading and the list both use it, so that they agree. */
+function useAttention() {
+  const report = useLive("Metrics/GetHealth", { rows: 20 }, 3000);
   const { since, live: dead } = useFailedToday();
-  const awaiting = useAwaiting().data;
-  const processors = useLive("Objects/List", { kind: "KIND_PROCESSOR" }, 5000).data?.objects ?? [];
-  const schedules = useLive("Objects/ListSchedules", {}, 15_000).data?.schedules ?? [];
+  const approvals = useAwaiting();
+  const processorList = useLive("Objects/List", { kind: "KIND_PROCESSOR" }, 5000);
+  const scheduleList = useLive("Objects/ListSchedules", {}, 15_000);
+  const network = useLive("Objects/GetNetwork", {}, 3000);
+  const [health, awaiting, processors, schedules] = [report.data?.sockets ?? [], approvals.data, processorList.data?.objects ?? [], scheduleList.data?.schedules ?? []];
   const deployments = useLive("Objects/List", processors.some((p) => p.processor?.serving) ? { kind: "KIND_DEPLOYMENT" } : undefined, 5000).data?.objects ?? [];
   const failed = failures(health.filter(({ state }) => state === "failing"), dead.data?.groups ?? [], since);
   const items: Item[] = [
     ...failed.slice(0, maxFailures),
+    ...(network.data?.nodes ?? []).filter(({ name = "", status }) => status === "down" || network.data?.unreachable?.includes(name)).map(({ id, name }): Item => (
+      { key: `node ${id}`, icon: IconWarning, tone: "bad", title: `Node ${name} is down`, detail: "", action: "View", to: href("/nodes") }
+    )),
     ...processors.filter((p) => p.processor?.serving || p.status === "failed").map((p) => rollout(p, deployments)),
     ...(awaiting?.calls ?? []).map(({ id, socket, awaits }): Item => (
       { key: `approval ${id}`, icon: IconApproval, tone: "warn", title: `${socket || "A workflow"} awaits approval`, detail: `waiting for event “${awaits?.[0]?.event}”`, action: "Review", to: href(`/calls/${id}`) }
@@ -77,14 +82,37 @@ export function Attention() {
     )),
     ...failed.slice(maxFailures),
   ];
-  const [shown, more] = useLimit(items, 5);
+  const { failing = 0, backlog = 0 } = report.data ?? {};
+  // The responses list only the first approvals and unhealthy functions.
   const otherApprovals = Number(awaiting?.total ?? 0) - (awaiting?.calls?.length ?? 0);
+  const otherFunctions = failing + backlog - health.filter(({ state }) => state === "failing" || state === "backlog").length;
+  // A request that the user may not send does not delay the others.
+  const loaded = [report, dead, approvals, processorList, scheduleList, network].every(({ data, error }) => data || (error && !error.temporary));
+  return { items, otherApprovals, otherFunctions, total: items.length + otherApprovals + otherFunctions, failing, backlog, loaded, since, failedToday: dead.data?.total };
+}
+
+/** Headline summarizes the list below it. */
+export function Headline() {
+  const { total, failing, backlog, loaded } = useAttention();
+  const others = total - failing - backlog;
+  const clauses = [
+    failing > 0 && `${count(failing, "function is", "functions are")} failing`,
+    backlog > 0 && `${failing > 0 ? count(backlog, "has", "have") : count(backlog, "function has", "functions have")} a backlog`,
+    others > 0 && `${others < total ? count(others, "other item needs", "other items need") : count(others, "item needs", "items need")} attention`,
+  ].filter((clause) => clause !== false);
+  return <h1>{clauses.length > 0 ? new Intl.ListFormat("en").format(clauses) : loaded ? "Nothing needs attention" : "Overview"}</h1>;
+}
+
+/** Attention lists failures, nodes that are down, failed rollouts, approvals, backlogs and skipped schedule ticks. */
+export function Attention() {
+  const { items, otherApprovals, otherFunctions, total, loaded, since, failedToday } = useAttention();
+  const [shown, more] = useLimit(items, 5);
   return (
     <Panel
-      title="Needs attention" note={items.length > 0 && <span className="tally">{items.length + otherApprovals}</span>}
-      end={dead.data?.total && <Link to={href("/failures", { since })}>Inspect and retry {count(dead.data.total, "failure")}</Link>}
+      title="Needs attention" note={total > 0 && <span className="tally">{total}</span>}
+      end={failedToday && <Link to={href("/failures", { since })}>Inspect and retry {count(failedToday, "failure")}</Link>}
     >
-      {dead.data && items.length === 0 && <p className="muted">Nothing needs attention.</p>}
+      {loaded && total === 0 && <p className="muted">Failures, approvals and backlogs appear here.</p>}
       <ul className="rows attention">
         {shown.map(({ key, icon: Icon, tone, title, detail, action, to }) => (
           <li key={key}>
@@ -98,6 +126,7 @@ export function Attention() {
         ))}
       </ul>
       {more && <p>{more}</p>}
+      {otherFunctions > 0 && <p><Link to={href("/functions")}>and {count(otherFunctions, "more unhealthy function")}</Link></p>}
       {otherApprovals > 0 && <p><Link to={href("/approvals")}>and {count(otherApprovals, "more workflow")} awaiting approval</Link></p>}
     </Panel>
   );

@@ -1,5 +1,5 @@
 import { memo, useState } from "react";
-import type { HealthReport, MetricsReport } from "../api/messages";
+import type { MetricsReport } from "../api/messages";
 import { permissionDenied, useAction, useDisabledReason } from "../common/action";
 import { Empty, LiveData } from "../common/components";
 import { count } from "../common/count";
@@ -14,7 +14,7 @@ import { CallTable } from "../pages/calls";
 import { href, Link } from "../router";
 import { startDemo } from "../start/demo";
 import { Welcome } from "../start/welcome";
-import { Attention, useHealth } from "./attention";
+import { Attention, Headline } from "./attention";
 import { Tiles, useTotal } from "./tiles";
 import { useWaiting, Waiting } from "./waiting";
 
@@ -29,19 +29,12 @@ export function Overview() {
   return <LiveData live={sockets}>{(data) => (data.objects?.length && !demo.busy ? <>{demo.problem}<Dashboard functions={Number(data.total)} /></> : none)}</LiveData>;
 }
 
-/** healthSentence summarizes the health of all functions. */
-function healthSentence({ failing, backlog }: HealthReport): string {
-  if (failing && backlog) return `${count(failing, "function is", "functions are")} failing, and ${count(backlog, "has", "have")} a backlog`;
-  if (failing) return `${count(failing, "function is", "functions are")} failing`;
-  return backlog ? `${count(backlog, "function has", "functions have")} a backlog` : "No function is failing";
-}
-
 /** Dashboard polls nothing itself, so that a response renders only the part that shows it. */
 const Dashboard = memo(function Dashboard({ functions }: { functions: number }) {
   return (
     <div className="dashboard">
       <header className="title">
-        <Heading />
+        <Headline />
         <Rates />
         <RangePicker />
       </header>
@@ -60,11 +53,6 @@ const Dashboard = memo(function Dashboard({ functions }: { functions: number }) 
     </div>
   );
 });
-
-function Heading() {
-  const { data } = useHealth();
-  return <h1>{data ? healthSentence(data) : "Overview"}</h1>;
-}
 
 function CallsPanel() {
   const total = useTotal();

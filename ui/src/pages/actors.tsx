@@ -17,6 +17,7 @@ import { useLive } from "../live/live";
 import { useOnce } from "../live/query";
 import { href, Link, setQuery, useRoute } from "../router";
 import { RunDialog } from "../run/form";
+import { ActorCalls } from "./actor-calls";
 
 /** Actors lists the actor classes, the actors of the class in the URL, or one actor. */
 export function Actors() {
@@ -132,7 +133,8 @@ function Actor({ name, id }: { name: string; id: string }) {
   const actor = { class: name, actorId: id };
   const live = useLive("Actors/Get", actor, 2000);
   const processor = useProcessor(name);
-  const methods = [...(useMethods(processor) ?? [])].find(([known, [first]]) => known === name || beforeLastDot(first?.name ?? "") === name)?.[1] ?? [];
+  const classes = useMethods(processor);
+  const methods = [...(classes ?? [])].find(([known, [first]]) => known === name || beforeLastDot(first?.name ?? "") === name)?.[1] ?? [];
   const [calling, setCalling] = useState<string>();
   // The dialog keeps the state that it opened with. Its tag makes the save fail if a method has written since.
   const [editing, setEditing] = useState<ActorInfo>();
@@ -174,6 +176,7 @@ function Actor({ name, id }: { name: string; id: string }) {
           </dl>
         )}
       </LiveData>
+      <ActorCalls sockets={classes && methods.map((method) => method.name ?? "")} actor={id} />
       {calling && <RunDialog verb="Run" socket={calling} data={JSON.stringify([id])} close={() => setCalling(undefined)} />}
       {editing && (
         <FormDialog title={`Edit the state of ${id}`} verb="Save" close={() => setEditing(undefined)} submit={(value) => callApi("Actors/Set", { ...actor, state: value("state"), expectTag: editing.tag ?? "" })}>

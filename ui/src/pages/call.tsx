@@ -1,16 +1,19 @@
 import { useState, type ReactNode } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
-import type { CallInfo, Explanation, FlowSocket } from "../api/messages";
+import type { CallInfo, FlowSocket } from "../api/messages";
 import { asData, CallLink, ended, firstLine, isActorCall, isDurable, isMember, SocketLink, stateOf, CallTarget, retryVerb, shortId } from "../common/call";
 import { ActionButton } from "../common/action";
 import { Copy, Empty, ErrorMessage, LiveData, State } from "../common/components";
 import { indentJSON, Text } from "../common/text";
-import { between, Since, Time } from "../common/time";
+import { between, Time } from "../common/time";
+import { Conversation } from "../conversation/conversation";
+import { useTranscript } from "../conversation/items";
 import { useCall } from "../live/call";
 import { refresh, useLive } from "../live/live";
 import { setQuery, href, Link, useRoute } from "../router";
 import { useSetTrail } from "../frame/trail";
 import { WorkflowActions } from "../workflow/actions";
+import { useDefinition } from "../waterfall/graph";
 import { useReturned, useRun } from "../waterfall/run";
 import { RunView } from "../waterfall/view";
 import { RunDialog } from "../run/form";
@@ -19,7 +22,8 @@ import { shortCommit } from "../code/commit";
 import { confirmAction } from "../common/confirmation";
 import { isJSON } from "../common/json";
 import { CompareCalls } from "./call-compare";
-import { Remedy, useSocket } from "./call-links";
+import { useSocket } from "./call-links";
+import { CallStatus } from "./call-status";
 import { SideBySide } from "../common/side-by-side";
 
 /** Call shows one call with its attempts, its result and its wait reason. */
@@ -40,14 +44,15 @@ export function Call({ id }: { id: string }) {
 
 function CallPage({ call }: { call: CallInfo }) {
   const chosen = useRoute().query.get("tab");
-  const why = useLive("Tasks/Explain", ended(call.state) ? undefined : { id: call.id }, 1000).data;
   const socket = useSocket(call);
-  const run = call.tracking || call.id;
   // A call to a saved workflow, or to a function that returned a workflow, shows that workflow.
   const returned = useReturned(call).data;
   const workflow = call.isWorkflow ? call : returned;
+  const run = useRun(call, workflow);
+  const definition = useDefinition(workflow);
   useSetTrail(call.isWorkflow || call.workflow ? "/workflows" : "/runs", { name: `${call.socket ?? ""} ${shortId(call.id ?? "")}`.trim() });
-  const tabs = [["", "Timeline"], ["run", "Provenance"], ...(call.isWorkflow ? [] : [["compare", "Compare"]])];
+  const conversation = useTranscript(call, chosen === "conversation");
+  const tabs = [["", "Timeline"], ...(definition ? [["graph", "Graph"]] : []), ...(conversation.transcript.messages.length > 0 ? [["conversation", "Conversation"]] : []), ["run", "Provenance"], ...(call.isWorkflow ? [] : [["compare", "Compare"]])];
   const tab = tabs.find(([key]) => key === chosen)?.[0] ?? "";
   return (
     <section>
@@ -66,7 +71,7 @@ function CallPage({ call }: { call: CallInfo }) {
           <b>{call.error.type}</b> <Text>{firstLine(call.error.message)}</Text>
         </p>
       )}
-      {!ended(call.state) && <WaitReason why={why} socket={socket} />}
+      <CallStatus call={call} workflow={workflow} top={run.top} />
       {call.stalled && <Mismatch reason={call.stalled} />}
       {isMember(call) && <p>This is member {call.path} of workflow <CallLink id={call.parent} />. Open that workflow to see all of its parts.</p>}
       {workflow?.again && <p>{workflow.state === "finished" ? "Rerun" : "Retried"} as <CallLink id={workflow.again} /></p>}
@@ -77,18 +82,15 @@ function CallPage({ call }: { call: CallInfo }) {
           </button>
         ))}
       </div>
+      {tab === "conversation" && <Conversation call={call} {...conversation} />}
       {tab === "compare" && <CompareCalls call={call} />}
-      {tab === "run" && <Run run={run ?? ""} of={call.id ?? ""} />}
-      {tab === "" && <Timeline call={call} workflow={workflow} socket={socket} />}
+      {tab === "run" && <Run run={call.tracking || (call.id ?? "")} of={call.id ?? ""} />}
+      {(tab === "" || tab === "graph") && (
+        <RunView call={call} workflow={workflow} run={run} graph={tab === "graph" ? definition : undefined}>
+          <Details call={call} socket={socket} />
+        </RunView>
+      )}
     </section>
-  );
-}
-
-function Timeline({ call, workflow, socket }: { call: CallInfo; workflow: CallInfo | undefined; socket: FlowSocket | undefined }) {
-  return (
-    <RunView call={call} workflow={workflow} run={useRun(call, workflow)}>
-      <Details call={call} socket={socket} />
-    </RunView>
   );
 }
 
@@ -96,35 +98,6 @@ function Timeline({ call, workflow, socket }: { call: CallInfo; workflow: CallIn
 function Mismatch({ reason }: { reason: string }) {
   const [, now, before] = /than recorded: now (.*), before (.*)$/s.exec(reason) ?? [];
   return now && before && <SideBySide before={indentJSON(before)} after={indentJSON(now)} beforeLabel="Recorded request" afterLabel="New request" />;
-}
-
-/** WaitReason shows what a call is waiting for, with a link to it. */
-function WaitReason({ why, socket }: { why: Explanation | undefined; socket: FlowSocket | undefined }) {
-  if (!why?.text) return null;
-  return (
-    <p className={`headline ${why.cause === "running" ? "busy" : "warn"}`}>
-      <Text>{why.text}</Text>
-      {why.since && (
-        <span className="muted">
-          {" "}
-          ·&nbsp;<Since at={why.since} />
-        </span>
-      )}
-      {why.behind && (
-        <>
-          {" "}
-          behind <CallLink id={why.behind} />
-        </>
-      )}
-      {why.target && (
-        <>
-          {" "}
-          <Link className="cure" to={href("/flows", { at: why.target })}>Go to {why.target}</Link>
-        </>
-      )}
-      {socket && <Remedy cause={why.cause} socket={socket} />}
-    </p>
-  );
 }
 
 function Actions({ call, workflow, socket }: { call: CallInfo; workflow: CallInfo | undefined; socket: FlowSocket | undefined }) {
@@ -138,10 +111,10 @@ function Actions({ call, workflow, socket }: { call: CallInfo; workflow: CallInf
   return (
     <div className="actions">
       {workflow && <WorkflowActions call={workflow} />}
-      {call.isWorkflow || (workflow && !over) ? null : over ? <ActionButton permission="RUN_TASK" on={call.socket} className={workflow ? "" : "main"} aria-keyshortcuts="r" onClick={() => setSending(true)}>{retryVerb(call)}…</ActionButton> : <ActionButton permission="CANCEL_TASK" on={call.socket} onClick={() => confirmAction("Cancel this call?", "Work that the call has already done is not rolled back.", "Cancel call", cancel)}>Cancel</ActionButton>}
+      {call.isWorkflow || (workflow && !over) || (call.asked && over) ? null : over ? <ActionButton permission="RUN_TASK" on={call.socket} className={workflow ? "" : "main"} aria-keyshortcuts="r" onClick={() => setSending(true)}>{retryVerb(call)}…</ActionButton> : <ActionButton permission="CANCEL_TASK" on={call.socket} onClick={() => confirmAction("Cancel this call?", "Work that the call has already done is not rolled back.", "Cancel call", cancel)}>Cancel</ActionButton>}
       <Copy text={location.origin + href(`/calls/${call.id}`)} label="Copy link" />
       {/* flowcli would send arguments that have no JSON form as one string. */}
-      {!call.isWorkflow && isJSON(data) && <Copy text={runCommand(call.socket ?? "", data)} label="Copy as command" />}
+      {!call.isWorkflow && !call.asked && isJSON(data) && <Copy text={runCommand(call.socket ?? "", data)} label="Copy as command" />}
       {sending && <RunDialog verb={retryVerb(call)} socket={call.socket ?? ""} data={data} close={() => setSending(false)} />}
       {error && <ErrorMessage error={error} />}
     </div>
@@ -165,7 +138,8 @@ function Details({ call, socket }: { call: CallInfo; socket: FlowSocket | undefi
           <div className="clip"><Text className="mono">{firstLine(asData(call.arguments, socket))}</Text></div>
         </Row>
       )}
-      {!call.isWorkflow && (
+      {call.asked && <Row name="Asked call"><CallLink id={call.asked} /></Row>}
+      {!call.isWorkflow && !call.asked && (
         <Row name="Socket">
           <SocketLink name={call.socket} />
         </Row>

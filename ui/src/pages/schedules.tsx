@@ -2,19 +2,21 @@ import { useState } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
 import type { ScheduleInfo } from "../api/messages";
 import { refresh, useLive } from "../live/live";
-import { SocketLink } from "../common/call";
+import { SocketLink, stateOf } from "../common/call";
 import { ActionButton } from "../common/action";
 import { Command, Empty, ErrorMessage, shellQuote, LiveData, State } from "../common/components";
 import { Text } from "../common/text";
 import { age, formatDuration, millis, Time, useNow } from "../common/time";
 import { WithSocket } from "../common/with-socket";
-import { navigate, href, Link, useQueryFlag } from "../router";
+import { navigate, href, Link, setQuery, useQueryFlag, useRoute } from "../router";
+import { NamedActions } from "./named-schedules";
 import { ScheduleDialog } from "./schedule-dialog";
 import { cronInWords } from "./schedule-ticks";
 
 /** Schedules shows each schedule's last, next and skipped ticks. */
 export function Schedules() {
-  const live = useLive("Objects/ListSchedules", { next: 2 }, 3000);
+  const pageToken = useRoute().query.get("page") ?? undefined;
+  const live = useLive("Objects/ListSchedules", { next: 2, named: true, rows: 50, pageToken }, 3000);
   const [error, setError] = useState<ApiError>();
   const [adding, setAdding] = useQueryFlag("new");
   const [changing, setChanging] = useState<ScheduleInfo>();
@@ -56,7 +58,7 @@ export function Schedules() {
                 </thead>
                 <tbody>
                   {data.schedules.map((schedule) => (
-                    <Row key={schedule.socket} schedule={schedule} act={act} change={change} />
+                    <Row key={`${schedule.socket} ${schedule.name ?? ""}`} schedule={schedule} act={act} change={change} />
                   ))}
                 </tbody>
               </table>
@@ -80,6 +82,11 @@ export function Schedules() {
           )
         }
       </LiveData>
+      {live.data?.nextPageToken && (
+        <p>
+          <button onClick={() => setQuery({ page: live.data?.nextPageToken })}>Next page</button>
+        </p>
+      )}
       {changing && <ScheduleDialog of={changing} close={() => setChanging(undefined)} />}
       {adding && <ScheduleDialog close={() => setAdding(false)} />}
     </section>
@@ -91,7 +98,7 @@ function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Pr
   // A tick's call is among the first calls after the tick. For a frequent schedule, any recent call will do,
   // which keeps the request unchanged.
   const quick = !schedule.cron && Number(schedule.interval) < 60_000;
-  const calls = useLive("Tasks/ListCalls", schedule.last ? { socket: name, rows: 10, ...(!quick && { since: schedule.last, ascend: true }) } : undefined, 10_000).data?.calls;
+  const calls = useLive("Tasks/ListCalls", schedule.last && !schedule.name ? { socket: name, rows: 10, ...(!quick && { since: schedule.last, ascend: true }) } : undefined, 10_000).data?.calls;
   const call = calls?.find(({ tick }) => (quick ? tick : tick === schedule.last));
   const time = useNow();
   const pause = (schedulePaused: boolean) =>
@@ -114,6 +121,7 @@ function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Pr
       </td>
       <td className="name">
         <SocketLink name={name} />
+        {schedule.name && <div className="clip muted">{schedule.name}</div>}
       </td>
       <td>
         {schedule.cron ? (
@@ -130,7 +138,7 @@ function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Pr
         {call && (
           <div>
             <Link to={href(`/calls/${call.id}`)}>
-              <State of={call.state} />
+              <State of={stateOf(call)} />
             </Link>
           </div>
         )}
@@ -140,7 +148,7 @@ function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Pr
           <span key={at} className={i ? "muted" : ""}>
             {i === 1 && <br />}
             <Time at={at} />
-            {i === 0 && <span className="muted"> in {age(millis(at) - time)}</span>}
+            {i === 0 && millis(at) > time && <span className="muted"> in {age(millis(at) - time)}</span>}
           </span>
         ))}
         {!schedule.next?.length && <span className="muted">–</span>}
@@ -160,19 +168,25 @@ function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Pr
         )}
       </td>
       <td>
-        {schedule.cron && schedule.state !== "off" && (
-          <ActionButton permission="UPDATE_SOCKET" on={name} onClick={() => change(name)}>
-            Edit…
-          </ActionButton>
-        )}{" "}
-        {schedule.state !== "off" && (
-          <ActionButton permission="UPDATE_SOCKET" on={name} onClick={() => pause(schedule.state === "on")}>
-            {schedule.state === "on" ? "Pause" : "Resume"}
-          </ActionButton>
-        )}{" "}
-        <ActionButton permission="RUN_TASK" on={name} onClick={now}>
-          Run now
-        </ActionButton>
+        {schedule.name ? (
+          <NamedActions schedule={schedule} act={act} />
+        ) : (
+          <>
+            {schedule.cron && schedule.state !== "off" && (
+              <ActionButton permission="UPDATE_SOCKET" on={name} onClick={() => change(name)}>
+                Edit…
+              </ActionButton>
+            )}{" "}
+            {schedule.state !== "off" && (
+              <ActionButton permission="UPDATE_SOCKET" on={name} onClick={() => pause(schedule.state === "on")}>
+                {schedule.state === "on" ? "Pause" : "Resume"}
+              </ActionButton>
+            )}{" "}
+            <ActionButton permission="RUN_TASK" on={name} onClick={now}>
+              Run now
+            </ActionButton>
+          </>
+        )}
       </td>
     </tr>
   );

@@ -44,14 +44,14 @@ export async function spawn(gitrepo: string, module: string, functions: Function
 /** How long to wait for new code to start, in milliseconds. Installing packages can take minutes. */
 const startTimeout = 600_000;
 
-/** started waits until a processor runs its new code. Only then do the code's new functions exist. */
+/** started waits until a processor runs its new code, if only as a canary. Only then do the code's new functions exist. */
 export async function started(name: string): Promise<void> {
   for (const deadline = Date.now() + startTimeout; ; await new Promise((next) => setTimeout(next, 500))) {
     const { object, cause, related = [] } = await callApi("Objects/Get", { kind: "KIND_PROCESSOR", name });
     if (!object) return;
-    const { serving, manageSockets, manifestRevision = 0, restarted = 0 } = object.processor ?? {};
+    const { serving, canaryRun, manageSockets, manifestRevision = 0, restarted = 0 } = object.processor ?? {};
     const importing = manageSockets && Number(manifestRevision) < Number(restarted) && ["starting", "building", "running"].includes(object.status ?? "");
-    if (!serving && !importing) return;
+    if ((!serving && !importing) || canaryRun?.state === "running") return;
     if (cause === "update_failed" || (!serving && related.some(({ deployment }) => deployment?.nextStatus === "failed"))) {
       const reason = related.find(({ deployment }) => deployment?.nextMessage)?.deployment?.nextMessage ?? object.message;
       throw new ApiError("failed_precondition", `The new code is saved, but it failed to start, so the previous code is still running.\n${reason}`);

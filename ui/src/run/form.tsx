@@ -1,5 +1,5 @@
 import { IconDown, IconRun } from "../common/icons";
-import { useEffect, useId, useRef, useState, type FormEvent, type ReactNode } from "react";
+import { useEffect, useId, useRef, useState, type FormEvent } from "react";
 import { ApiError, callApi } from "../api/client";
 import type { Object as ObjectJSON } from "../api/messages";
 import { ActionButton, useAction } from "../common/action";
@@ -21,8 +21,8 @@ interface Props {
   data?: string;
   /** sent is called with the ID of the new call. */
   sent: (id: string) => void;
-  /** Shown between the fields and the buttons. */
-  children?: ReactNode;
+  /** Whether the form takes the focus when it appears. */
+  focus?: boolean;
 }
 
 /** RunDialog submits a call, and opens its page. */
@@ -49,7 +49,7 @@ interface Draft {
   json: string | undefined;
 }
 
-function Editor({ verb, socket, data = "", sent, related, children }: Props & { related: ObjectJSON[] }) {
+function Editor({ verb, socket, data = "", sent, related, focus = true }: Props & { related: ObjectJSON[] }) {
   const task = related.find((o) => o.task)?.task;
   const blank = fieldsOf(related);
   const variadic = related.some(({ argument }) => argument?.kind?.startsWith("VAR_"));
@@ -60,7 +60,7 @@ function Editor({ verb, socket, data = "", sent, related, children }: Props & { 
   const [notice, setNotice] = useState("");
   const { act, busy, problem } = useAction();
   const form = useRef<HTMLFormElement>(null);
-  useEffect(() => form.current?.querySelector<HTMLElement>("input, textarea, select, .main")?.focus({ preventScroll: true }), []);
+  useEffect(() => void (focus && form.current?.querySelector<HTMLElement>("input, textarea, select, .main")?.focus({ preventScroll: true })), []);
 
   const input: Input = json === undefined ? inputOf(fields ?? []) : json.trim() ? { data: json } : {};
   /** JSON cannot hold positional and named arguments together, so such input has no JSON form. */
@@ -120,7 +120,6 @@ function Editor({ verb, socket, data = "", sent, related, children }: Props & { 
       </details>
       {notice && <p className="muted" role="status">{notice}</p>}
       {problem}
-      {children}
       <footer>
         <button type="button" disabled={busy} onClick={() => act(loadLastInput())}>Use last input</button>
         {text !== undefined && (

@@ -11,8 +11,10 @@ import { SideBySide } from "../common/side-by-side";
 import { Text } from "../common/text";
 import { store } from "../edit/storage";
 import { useSetTrail } from "../frame/trail";
+import { useLive } from "../live/live";
 import { useOnce } from "../live/query";
-import { href, navigate, useRoute } from "../router";
+import { href, Link, navigate, setQuery, useRoute } from "../router";
+import { CodeRunPanel } from "../run/panel";
 import { planRollout, processorOf } from "./deploy";
 import { templates, type Language } from "./templates";
 
@@ -56,7 +58,32 @@ export function Write() {
   useSetTrail("/functions", { name: name ? `Edit ${name}` : "Write a function" });
   const head = data?.commits?.[0];
   if (error) return <ErrorMessage error={error} />;
-  return name && !head ? <Skeleton rows={6} /> : <ModuleEditor key={name} repository={name} saved={head ? draftOf(name, head) : newDraft("", "Python")} />;
+  if (name && !head) return <Skeleton rows={6} />;
+  return (
+    <div key={name} className="function-page code-page">
+      <ModuleEditor repository={name} saved={head ? draftOf(name, head) : newDraft("", "Python")} />
+      <ModuleRunPanel processor={name} />
+    </div>
+  );
+}
+
+/** ModuleRunPanel runs the function of a module that the URL names, or else its first one. */
+function ModuleRunPanel({ processor }: { processor: string }) {
+  const fn = useRoute().query.get("fn");
+  const sockets = useLive("Objects/List", processor ? { kind: "KIND_SOCKET", filter: `processor=${processor}` } : undefined, 3000).data?.objects ?? [];
+  const chosen = sockets.find(({ socket }) => socket?.function === fn) ?? sockets[0];
+  return (
+    <CodeRunPanel socket={chosen?.name}>
+      {chosen && (
+        <div className="function-choice">
+          <select aria-label="Function" value={chosen.socket?.function} onChange={(event) => setQuery({ fn: event.target.value }, true)}>
+            {sockets.map(({ id, name, socket }) => <option key={id} value={socket?.function}>{name}</option>)}
+          </select>
+          <Link to={href("/functions", { name: chosen.name })}>Open function</Link>
+        </div>
+      )}
+    </CodeRunPanel>
+  );
 }
 
 function ModuleEditor({ repository, saved }: { repository: string; saved: Draft }) {
@@ -64,6 +91,7 @@ function ModuleEditor({ repository, saved }: { repository: string; saved: Draft 
   const [draft, setDraft] = useState(() => storedDraft(key) ?? saved);
   const [chosen, setChosen] = useState("");
   const [resets, setResets] = useState(0); // the code editor reads its text only when it is created
+  const [deployed, setDeployed] = useState<Draft["files"]>();
   const [theirs, setTheirs] = useState<Draft>();
   const { act, busy, error, problem } = useAction();
   const Editor = useEditor(true);
@@ -98,7 +126,8 @@ function ModuleEditor({ repository, saved }: { repository: string; saved: Draft 
       await apply();
       if (latest.current.files !== files) return; // there are newer changes to save
       store(key, null);
-      if (form.current) navigate(href("/functions", { name: `${name}.${functions[0]?.name}`, run: "yes" }));
+      setDeployed(files);
+      if (form.current && !repository) navigate(href("/write", { name, fn: functions[0]?.name }), true);
     };
     if (removed.length === 0) return deploy();
     const sockets = removed.map((socket) => socket.name).join(", ");
@@ -155,6 +184,7 @@ function ModuleEditor({ repository, saved }: { repository: string; saved: Draft 
         <button type="button" disabled={busy} onClick={() => confirmAction("Discard your changes?", "Changes that you have not saved will be lost.", "Discard changes", () => (store(key, null), location.reload()))}>
           Discard changes
         </button>
+        <span role="status">{deployed === files && !busy && !error && <span className="state good">Deployed</span>}</span>
         {parent && <span className="muted">Last saved as commit <span className="id">{shortCommit(parent)}</span> of <Text className="mono">{`cluster:${name}`}</Text></span>}
       </div>
     </form>

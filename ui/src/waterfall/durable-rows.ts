@@ -31,7 +31,8 @@ export function durableRow(call: CallInfo, { turns = [], pending = [], nextTurn,
   function requestRow(request: Request, at: number): Row {
     const id = request.call && uuidOf(request.call);
     const [child, outcome] = [calls.get(id), outcomes.get(request.number)];
-    const common = { key: `request-${request.number}`, name: request.name || request.target || "workflow", line: request.line, id };
+    if (request.event && request.kind !== "REQUEST_ASK") return { key: `request-${request.number}`, kind: "answer", name: request.event, state: "sent", line: request.line, segments: [], children: [] };
+    const common = { key: `request-${request.number}`, name: (request.event && `ask ${request.event}`) || request.name || request.target || "workflow", line: request.line, id };
     if (child) return { ...callRow(child, now), ...common };
     const error = request.rejected ?? outcome?.error;
     const state = request.rejected ? "failed" : (outcome?.state?.toLowerCase() ?? (ended(call.state) || nextTurn ? "" : "running"));

@@ -2,7 +2,8 @@ import type { ReactNode } from "react";
 import type { CallInfo, Progress } from "../api/messages";
 import { Blobs } from "../blobs/blobs";
 import { asData, CallLink, ended, isDurable } from "../common/call";
-import { LiveData, State, stateLabel } from "../common/components";
+import { LiveData, State } from "../common/components";
+import { DataView } from "../common/data-view";
 import { Table } from "../common/table";
 import { fromBase64, Text, Value } from "../common/text";
 import { formatDuration } from "../common/time";
@@ -45,7 +46,7 @@ export function Pane({ row, page, tab, setTab, children }: Props) {
         ) : row.id ? (
           <LiveData live={live} rows={3}>{(call) => (shown === "input" ? <Input call={call} /> : shown === "output" ? <Output call={call} /> : <Attempts call={call} />)}</LiveData>
         ) : (
-          <p className="muted">{row.children.length > 0 ? "This part has no call of its own. Select one of the rows below it." : `This part has no call. Its state is “${stateLabel(row.state) || "unknown"}”.`}</p>
+          <p className="muted">{row.children.length > 0 ? "This part has no call of its own. Select one of the rows below it." : `This part has no call. Its state is “${row.state || "unknown"}”.`}</p>
         )}
       </div>
     </section>
@@ -80,7 +81,7 @@ function Output({ call }: { call: CallInfo }) {
   const artifacts = call.artifacts && <><h3>Artifacts</h3><Blobs json={call.artifacts} /></>;
   return (
     <>
-      {call.state === "finished" && <>{artifacts}{artifacts && <h3>Result</h3>}<Blobs json={call.result} /><Value json={call.result ?? "null"} /></>}
+      {call.state === "finished" && <>{artifacts}{artifacts && <h3>Result</h3>}<Blobs json={call.result} /><DataView label="Result" json={call.result ?? "null"} /></>}
       {call.error && <Traceback>{call.error.traceback || `${call.error.type}: ${call.error.message}`}</Traceback>}
       {call.error && socket && <Frames call={call} socket={socket} />}
       {!ended(call.state) && <p className="muted">No result yet.</p>}

@@ -1,11 +1,11 @@
 import type { Awaited, CallInfo, Event } from "../api/messages";
-import { ended, firstLine, isActorCall, isDurable, stateOf } from "../common/call";
+import { ended, firstLine, isActorCall, isDurable, stateOf, waitReasonOf } from "../common/call";
 import { count } from "../common/count";
 import type { Micros } from "../common/time";
 import type { Interval } from "./scale";
 
 /** The kinds of segment, with their names in the legend. */
-export const segmentNames = { queued: "Queued", running: "Running", finished: "Succeeded", failed: "Failed", backoff: "Retry backoff", waiting: "Waiting", cancelled: "Cancelled" };
+export const segmentNames = { queued: "Queued", running: "Running", finished: "Finished", failed: "Failed", backoff: "Retry backoff", waiting: "Waiting", cancelled: "Cancelled" };
 
 /** Segment is a stretch of a row's bar. */
 export interface Segment extends Interval {
@@ -19,9 +19,11 @@ export interface Segment extends Interval {
 export interface Row {
   /** Identifies the row in the URL. */
   key: string;
-  /** A word before the name, such as "map" or "sleep". */
+  /** A word before the name, such as "For each" or "Wait". */
   kind?: string;
   name: string;
+  /** For a call of an actor's method, the actor's ID. */
+  actor?: string | undefined;
   state: string;
   /** An error, a count of items, or what the row waits for. */
   note?: string | undefined;
@@ -109,8 +111,9 @@ export function callRow(call: CallInfo, now: number): Row {
   const segments = segmentsOf(call, now);
   const attempts = segments.filter(({ attempt }) => attempt).length;
   const error = call.error && call.state !== "cancelled" ? `${call.error.type}: ${firstLine(call.error.message)}` : undefined;
-  const note = error ?? (attempts > 1 ? count(attempts, "attempt") : call.state === "running" ? undefined : call.waiting);
-  return { key: call.id ?? "", id: call.id, call, kind: isActorCall(call) ? "actor" : "", name: call.socket ?? "", state: stateOf(call) ?? "", note, segments, children: [] };
+  const note = error ?? (attempts > 1 ? count(attempts, "attempt") : call.state === "running" ? undefined : waitReasonOf(call));
+  const actor = isActorCall(call) && !call.stepName ? call.mailboxKey : undefined;
+  return { key: call.id ?? "", id: call.id, call, name: call.stepName ?? call.socket ?? "", actor, state: stateOf(call) ?? "", note, segments, children: [] };
 }
 
 /** awaitedRow returns the row of an event that is waiting for an answer. */
@@ -136,5 +139,5 @@ export function functionRow(call: CallInfo, run: CallInfo[], now: number): Row {
   const attempts = row.segments.flatMap((segment, i): Row[] =>
     segment.attempt ? [{ key: `attempt-${i}`, id: call.id, name: segment.attempt, state: segment.kind, note: segment.kind === "finished" ? undefined : segment.note, segments: [segment], children: [] }] : [],
   );
-  return { ...row, note: isActorCall(call) ? `actor ID ${call.mailboxKey}` : undefined, children: [...attempts, ...triggered(call, 1)] };
+  return { ...row, note: undefined, children: [...attempts, ...triggered(call, 1)] };
 }

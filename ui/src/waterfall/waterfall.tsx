@@ -61,6 +61,7 @@ export function Waterfall({ top, selected, select, review }: Props) {
               {row.kind && <span className="muted">{row.kind} </span>}<Text>{row.name}</Text>
             </button>{" "}
             {row.state && <span className={row.state === "finished" ? "mark terse" : "mark"}><State of={row.state} /></span>}{" "}
+            {row.actor !== undefined && <small className="muted actor">actor <Text className="mono">{row.actor}</Text></small>}{" "}
             {(row.note || row.line) && <small className={isFailed(row.state) && !row.ranked ? "bad" : "muted"}>{row.line && <Text className="mono">{row.line}</Text>} <Text>{row.note}</Text></small>}
             {row.awaited && review(row)}
             {depth > 0 && row.children.length > 0 && <button className="twisty" aria-expanded={open} aria-label="Show nested rows" onClick={toggle}><IconDown /></button>}

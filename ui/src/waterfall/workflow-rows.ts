@@ -1,9 +1,11 @@
-import type { CallInfo } from "../api/messages";
+import type { Awaited, CallInfo } from "../api/messages";
 import { ended } from "../common/call";
-import { stateLabel } from "../common/components";
+import { labelOf } from "../workflow-editor/catalog";
 import { stateOf, type Outline } from "../workflow/state";
 import { isWithin, membersOf, stepsUnder, type Part } from "../workflow/tree";
 import { awaitedRow, callRow, extentOf, kindOf, ranked, toMillis, type Row, type Segment } from "./rows";
+
+const roleLabels: Record<string, string> = { target: "Target", "or else": "Fallback", "on error": "On error" };
 
 const units: Record<string, number> = { us: 0.001, ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, "": 1000 };
 
@@ -25,11 +27,11 @@ export function workflowRow(call: CallInfo, root: Part, outline: Outline, steps:
     const begun = !["", "not begun", "skipped", "not taken"].includes(state);
     const row: Row = {
       ...(own ? callRow(own, now) : { segments: [], children: [], id: outline.calls.get(part.path) }),
-      key: `part-${part.path}`, kind: part.role || (part.kind === "run" ? "" : part.kind), name: part.title, state, path: begun && !part.role ? part.path : undefined,
+      key: `part-${part.path}`, kind: roleLabels[part.role] ?? (part.kind === "run" ? "" : labelOf(part.kind)), name: part.title, state, path: begun && !part.role ? part.path : undefined,
     };
     if (part.kind === "event") Object.assign(row, eventOf(part, state, start));
     if (part.kind === "sleep" && (state === "sleeping" || state === "over")) row.segments = [{ kind: "waiting", from: start, to: Math.max(start, Math.min(end, start + parseSleep(part.target))) }];
-    if (part.kind === "run") row.children = awaitsIn(part).map((awaited) => ({ ...awaitedRow(awaited, now), kind: awaited.path ?? "" }));
+    if (part.kind === "run") row.children = awaitsIn(part).map(nestedEventRow);
     if ((part.kind === "map" || part.kind === "segment") && !own) Object.assign(row, itemsOf(part));
     let at = start;
     for (const inner of part.parts) {
@@ -55,6 +57,12 @@ export function workflowRow(call: CallInfo, root: Part, outline: Outline, steps:
     return { segments, note: answer.note?.slice(part.target.length).replace(/^ was refused:/, "").trim() };
   }
 
+  /** nestedEventRow returns the row of an event that is not a part of the tree. Its path tells it apart from others with its name. */
+  function nestedEventRow(awaited: Awaited): Row {
+    const row = awaitedRow(awaited, now);
+    return { ...row, kind: labelOf("event"), note: [awaited.path && `part ${awaited.path}`, row.note].filter(Boolean).join(" · ") };
+  }
+
   /** awaitsIn returns the events awaited in the items of a map, or in the workflow that a step returned. */
   const awaitsIn = (part: Part) => awaits.filter(({ path }) => isWithin(path, part.path) && !part.parts.some((other) => isWithin(path, other.path)));
 
@@ -64,19 +72,19 @@ export function workflowRow(call: CallInfo, root: Part, outline: Outline, steps:
     const items = new Map<string, Row>();
     const members = membersOf(part, steps);
     // An item with several steps is a workflow of its own, and may share its path with its first step.
-    for (const member of members) if (!items.get(indexOf(member.path))?.call?.isWorkflow) items.set(indexOf(member.path), { ...callRow(member, now), kind: "", name: `item ${indexOf(member.path)}`, collapsed: true });
+    for (const member of members) if (!items.get(indexOf(member.path))?.call?.isWorkflow) items.set(indexOf(member.path), { ...callRow(member, now), name: `item ${indexOf(member.path)}`, collapsed: true });
     for (const step of stepsUnder(part, steps)) {
       const item = items.get(indexOf(step.path));
       if (item && item.call !== step && !step.isWorkflow) item.children.push(callRow(step, now));
     }
     for (const awaited of awaitsIn(part)) {
-      const [index, row] = [indexOf(awaited.path), awaitedRow(awaited, now)];
+      const [index, row] = [indexOf(awaited.path), nestedEventRow(awaited)];
       const item = items.get(index) ?? { key: `item-${prefix}${index}`, name: `item ${index}`, state: "", segments: row.segments, children: [] };
-      items.set(index, { ...item, state: "waiting", note: undefined, collapsed: false, children: [...item.children, { ...row, kind: awaited.path ?? "" }] });
+      items.set(index, { ...item, state: "waiting", note: undefined, collapsed: false, children: [...item.children, row] });
     }
     const counts = new Map(Object.entries(outline.counts.get(part.path) ?? {}));
     if (counts.size === 0) for (const { state } of items.values()) counts.set(state, (counts.get(state) ?? 0) + 1);
-    const note = [...counts].map(([state, n]) => `${n.toLocaleString()} ${state === "to come" ? "pending" : stateLabel(state)}`).join(", ");
+    const note = [...counts].map(([state, n]) => `${n.toLocaleString()} ${state}`).join(", ");
     return { children: ranked([...items.values()]), ranked: true, note };
   }
 

@@ -27,6 +27,9 @@ const looks: Record<Kind, Look> = {
   run: { label: "Function", icon: IconFunction, tone: "code" },
 };
 
+/** labelOf returns the name of a kind of step. */
+export const labelOf = (kind: Kind): string => looks[kind].label;
+
 /** Entry is an item of the palette. */
 export interface Entry extends Look {
   group: string;

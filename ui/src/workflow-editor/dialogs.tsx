@@ -8,6 +8,7 @@ import { useOnce } from "../live/query";
 import { saveWorkflow } from "../workflow/saved";
 import { nameOf, read, withKeys, write, type Step } from "./document";
 import type { Draft } from "./draft";
+import { draftTag } from "./test-workflow";
 
 const withName = (root: Step, name: string): Step => ({ ...root, keys: withKeys(root.keys, { name: JSON.stringify(name) }) });
 const named = (root: Step, name: string): string => write(withName(root, name)).json;
@@ -28,7 +29,7 @@ interface RunProps {
 export function StartDialog({ socket, name, draft, input, started, close }: RunProps) {
   const submit = async (value: (name: string) => string) => {
     const data = value("input").trim() ? asJSON(value("input")) : undefined;
-    const { id = "" } = await callApi("Tasks/Submit", socket ? { socket, positional: data ? [data] : [] } : { workflow: named(draft.root, name), data });
+    const { id = "" } = await callApi("Tasks/Submit", socket ? { socket, positional: data ? [data] : [] } : { workflow: named(draft.root, name), data, tags: [draftTag] });
     started(id, value("input"));
   };
   return (

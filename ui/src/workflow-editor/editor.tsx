@@ -21,6 +21,7 @@ import { documentOf, useProcessors } from "../workflow/saved";
 import { useChosenRun, type ChosenRun } from "./chosen-run";
 import { SaveDialog, StartDialog } from "./dialogs";
 import { useDraft, type Draft } from "./draft";
+import { usePins } from "./pins";
 import { Workbench, type Fault } from "./workbench";
 import { YamlTab } from "./yaml";
 
@@ -65,6 +66,7 @@ function Editor({ name, processor, processors }: { name: string; processor: Obje
   const { query } = useRoute();
   const saved = documentOf(processor) ?? "";
   const draft = useDraft(name, saved);
+  const pins = usePins(name, draft.root);
   const readOnly = usePhone();
   const views = { "": "Graph", yaml: "YAML", ...(name && { runs: "Runs", metrics: "Metrics", triggers: "Triggers" }) };
   const view = Object.keys(views).find((key) => key === query.get("view")) ?? "";
@@ -81,7 +83,7 @@ function Editor({ name, processor, processors }: { name: string; processor: Obje
   useEffect(() => {
     const press = (event: KeyboardEvent) => {
       // A text field has its own undo.
-      const typing = event.target instanceof Element && event.target.matches("input:not([type=checkbox]), textarea");
+      const typing = event.target instanceof Element && event.target.matches("input:not([type=checkbox]), textarea, .writing");
       if (!(event.ctrlKey || event.metaKey) || event.key.toLowerCase() !== "z" || typing || document.querySelector("dialog[open]")) return;
       event.preventDefault();
       (event.shiftKey ? draft.redo : draft.undo)?.();
@@ -109,7 +111,7 @@ function Editor({ name, processor, processors }: { name: string; processor: Obje
         </div>
       </header>
       {readOnly && <p className="muted">Use a wider window to edit this workflow.</p>}
-      {view === "" && <Workbench draft={draft} processors={processors} trigger={socket?.schedule ?? "on demand"} chosen={chosen} fault={fault} selected={selected} select={select} readOnly={readOnly} />}
+      {view === "" && <Workbench draft={draft} processors={processors} trigger={socket?.schedule ?? "on demand"} chosen={chosen} pins={pins} fault={fault} selected={selected} select={select} readOnly={readOnly} />}
       {view !== "" && (
         <div className="tab-page">
           {view === "yaml" && <YamlTab draft={draft} readOnly={readOnly} setPending={setPending} />}
@@ -128,7 +130,7 @@ function Editor({ name, processor, processors }: { name: string; processor: Obje
       </div>
       {view === "" && chosen.call && <RunDrawer call={chosen.call} chosen={chosen} runs={runs} />}
       {dialog === "run" && <StartDialog socket={isDraft ? undefined : name} name={name || "draft"} draft={draft} input={input} close={close} started={(run, input) => (setInput(input), setQuery({ run, view: "", row: "" }, true))} />}
-      {dialog === "save" && <SaveDialog name={name} saved={saved} draft={draft} close={close} done={(as) => (draft.forget(), name || navigate(href("/workflows/edit", { name: as, run: query.get("run") ?? "" }), true))} />}
+      {dialog === "save" && <SaveDialog name={name} saved={saved} draft={draft} close={close} done={(as) => (draft.forget(), name || (pins.saveAs(as), navigate(href("/workflows/edit", { name: as, run: query.get("run") ?? "" }), true)))} />}
     </section>
   );
 }

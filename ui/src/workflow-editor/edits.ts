@@ -1,4 +1,5 @@
-import { allSteps, keysOf, nameOf, objectOf, textOf, withKeys, type Lane, type Step } from "./document.js";
+import { membersOf } from "../common/json.js";
+import { allSteps, keysOf, nameOf, newStep, objectOf, textOf, withKeys, type Lane, type Step } from "./document.js";
 import { renameStep, tokenize, tokenizeTemplate } from "./expression.js";
 
 /** Place is a position between steps: before step number `index` of a parent's lane. */
@@ -54,24 +55,6 @@ export function shift(root: Step, id: number, by: -1 | 1): Step {
   return step && from && to ? insert(rest, to, step) : root;
 }
 
-/** Scope lists what the expressions of a step can read. */
-export interface Scope {
-  /** The names of the earlier steps. */
-  names: string[];
-  inMap: boolean;
-  /** The step whose result is the incoming value, if it is in the same lane. */
-  previous: Step | undefined;
-}
-
-export function scopeOf(root: Step, id: number): Scope {
-  const place = placeOf(root, id);
-  const lane = place && find(root, place.parent)?.lanes[place.lane];
-  if (!place || !lane) return { names: [], inMap: false, previous: undefined };
-  const outer = lane.role === "on_error" ? undefined : scopeOf(root, place.parent);
-  const earlier = lane.steps.slice(0, place.index);
-  return { names: [...(outer?.names ?? []), ...earlier.map(nameOf).filter(Boolean)], inMap: lane.role === "body" || !!outer?.inMap, previous: earlier.at(-1) };
-}
-
 /** rename changes a step's name, and the expressions that refer to it. An empty name leaves the expressions unchanged. */
 export function rename(root: Step, id: number, name: string): Step {
   const [step, place] = [find(root, id), placeOf(root, id)];
@@ -95,11 +78,32 @@ export function unusedName(root: Step, word: string): string {
   for (let n = 1; ; n++) if (!used.has(n === 1 ? base : `${base}_${n}`)) return n === 1 ? base : `${base}_${n}`;
 }
 
+const copyOf = ({ kind, keys, lanes }: Step): Step => newStep(kind, keys, lanes.map((lane) => ({ ...lane, steps: lane.steps.map(copyOf) })));
+
+/**
+ * duplicate inserts a copy after a step, and also returns the copy's ID. Named steps in the copy get new names, to which
+ * the copy's own expressions refer. Later steps still read the original.
+ */
+export function duplicate(root: Step, id: number): [root: Step, copy: number] {
+  const [step, place] = [find(root, id), placeOf(root, id)];
+  if (!step || !place) return [root, id];
+  const copy = copyOf(step);
+  let tree = insert(root, { ...place, index: place.index + 1 }, copy);
+  for (const one of allSteps(copy).filter(nameOf)) {
+    const name = unusedName(tree, nameOf(one).replace(/(?<=.)_\d{1,2}$/, ""));
+    tree = one === copy ? update(tree, one.id, (own) => ({ ...own, keys: { ...own.keys, name: JSON.stringify(name) } })) : rename(tree, one.id, name);
+  }
+  return [tree, copy.id];
+}
+
 /** Source is where an argument of a step comes from. A value is JSON text, and is undefined if the function's default applies. */
 export type Source = { mode: "incoming" } | { mode: "value"; json: string | undefined } | { mode: "expression"; text: string };
 
 /** passesInput reports whether a step's function receives the incoming value. */
 export const passesInput = ({ keys }: Step): boolean => keys.input !== "false" && keys.only !== "true" && Object.keys(keysOf(keys.with)).length === 0;
+
+/** canCompute reports whether an argument can become an expression. That stops the incoming value, on which `spread` and the positions of `args` depend. */
+export const canCompute = (step: Step): boolean => !passesInput(step) || (step.keys.spread !== "true" && membersOf(step.keys.args ?? "[]").length === 0);
 
 /** sourceOf returns the source of an argument. `first` is the function's first parameter. */
 export function sourceOf(step: Step, name: string, first: string | undefined): Source {
@@ -113,12 +117,16 @@ export function sourceOf(step: Step, name: string, first: string | undefined): S
  * first parameter received that value, it therefore gets the expression `prev`.
  */
 export function withSource(step: Step, name: string, first: string | undefined, source: Source): Step {
-  const keepsInput = source.mode === "incoming" || (passesInput(step) && name !== first);
+  const received = first !== undefined && sourceOf(step, first, first).mode === "incoming";
+  const replacesInput = name === first && (received || (source.mode === "value" && source.json === undefined));
+  const keepsInput = source.mode === "incoming" || (passesInput(step) && !replacesInput);
   const named = withKeys(keysOf(step.keys.named), { [name]: source.mode === "value" ? source.json : undefined });
   let computed = withKeys(keysOf(step.keys.with), { [name]: source.mode === "expression" ? JSON.stringify(source.text) : undefined });
   const computes = Object.keys(computed).length > 0;
-  if (computes && keepsInput && first !== undefined) computed = { [first]: '"prev"', ...computed };
+  if (computes && keepsInput && received) computed = { [first]: '"prev"', ...computed };
   const orNone = (keys: Record<string, string>) => (Object.keys(keys).length > 0 ? objectOf(keys) : undefined);
-  const spread = keepsInput && !computes ? step.keys.spread : undefined;
-  return { ...step, keys: withKeys(step.keys, { named: orNone(named), with: orNone(computed), input: keepsInput || computes ? undefined : "false", only: undefined, spread }) };
+  const changed = { ...step, keys: withKeys(step.keys, { named: orNone(named), with: orNone(computed) }) };
+  const passes = keepsInput && !computes;
+  if (passes === passesInput(step) && computes === Object.keys(keysOf(step.keys.with)).length > 0) return changed;
+  return { ...step, keys: withKeys(changed.keys, { input: keepsInput || computes ? undefined : "false", only: undefined, spread: passes ? step.keys.spread : undefined }) };
 }

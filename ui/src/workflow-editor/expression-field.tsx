@@ -5,13 +5,16 @@ import { tokensOf } from "../common/json";
 import { keepLineEndings, withLineFeeds } from "../common/line-endings";
 import { Text } from "../common/text";
 import { useOnce } from "../live/query";
-import { complete, tokenize, tokenizeTemplate, type Completion } from "./expression";
+import { LineNumbers } from "./line-numbers";
+import { complete, openHole, tokenize, tokenizeTemplate, withPath, type Completion } from "./expression";
+import { useInsertion } from "./insertion";
+import { mentions } from "./variables";
 
 /** Surroundings describes the selected step to its expression fields. */
 export interface Surroundings {
-  /** The variables that the step can read, with their values in the chosen run. */
+  /** The variables that the step can read, with their values from pins or from the chosen run. */
   scope: Record<string, unknown>;
-  /** The request that evaluates an expression at this step of the chosen run, or undefined without a run. */
+  /** The request that evaluates an expression with those values, or undefined without any. */
   preview: EvaluateRequest | undefined;
   /** The fault that the node found in this step. */
   fault: (Location & { reason: string }) | undefined;
@@ -28,7 +31,7 @@ interface Props {
   change: (text: string) => void;
 }
 
-/** ExpressionField edits an expression, with highlighting, completion, and a preview of its value in the chosen run. */
+/** ExpressionField edits an expression, with highlighting, completion, and a preview of its value. */
 export function ExpressionField({ id, field, text: stored, placeholder, change: store }: Props) {
   const text = withLineFeeds(stored);
   const change = (edited: string) => store(keepLineEndings(stored, edited));
@@ -42,14 +45,17 @@ export function ExpressionField({ id, field, text: stored, placeholder, change: 
     if (caret.current !== undefined) area.current?.setSelectionRange(caret.current, caret.current);
     caret.current = undefined;
   });
-  const result = useOnce("Workflows/Evaluate", preview && text.trim() ? { ...preview, expression: stored, key } : undefined, { debounce: 300 }).data;
+  const tokens = (key === "template" ? tokenizeTemplate : tokenize)(text);
+  // Pinned values can be large, so the request has only those that the expression reads.
+  const variables = Object.fromEntries(Object.entries(preview?.variables ?? {}).filter(([name]) => mentions(tokens, name) || (key === "filter" && name === "prev")));
+  const result = useOnce("Workflows/Evaluate", preview && text.trim() ? { ...preview, variables, expression: stored, key } : undefined, { debounce: 300 }).data;
   // The last valid value stays visible while the user types.
   const [valid, setValid] = useState<{ value: string; run: string | undefined }>();
   if (result?.value && (result.value !== valid?.value || valid.run !== preview?.id)) setValid({ value: result.value, run: preview?.id });
   const value = text.trim() && valid && valid.run === preview?.id ? valid.value : undefined;
 
   const suggest = (before: string) => {
-    const hole = key === "template" ? /\{\{((?:(?!\}\}|\{\{)[^])*)$/.exec(before)?.[1] : before;
+    const hole = key === "template" ? openHole(before) : before;
     setOptions(complete(hole ?? "", scope).map((option) => ({ ...option, from: option.from + before.length - (hole ?? "").length })));
     setActive(0);
   };
@@ -58,6 +64,14 @@ export function ExpressionField({ id, field, text: stored, placeholder, change: 
     change(text.slice(0, from) + insert + text.slice(area.current?.selectionEnd));
     setOptions([]);
   };
+  const visited = useRef(false);
+  const focused = useInsertion(field !== "page", (path) => {
+    const [from, to] = visited.current && area.current ? [area.current.selectionStart, area.current.selectionEnd] : [text.length, text.length];
+    const before = withPath(text.slice(0, from), path, key === "template");
+    caret.current = before.length;
+    change(before + text.slice(to));
+    area.current?.focus();
+  });
   const press = (event: KeyboardEvent) => {
     const option = options[active];
     if (!option) return;
@@ -72,26 +86,28 @@ export function ExpressionField({ id, field, text: stored, placeholder, change: 
   return (
     <div className="expression">
       <div>
+        {key === "template" && <LineNumbers text={text} />}
         {/* The text area is transparent. The highlighted copy behind it also sets its height. */}
-        <pre aria-hidden="true">{(key === "template" ? tokenizeTemplate : tokenize)(text).map((token, i) => <span key={i} className={`token-${token.kind}`}>{token.text}</span>)}{"\n"}</pre>
+        <pre aria-hidden="true">{tokens.map((token, i) => <span key={i} className={`token-${token.kind}`}>{token.text}</span>)}{"\n"}</pre>
         <textarea
           ref={area} id={id} rows={1} value={text} placeholder={placeholder} spellCheck={false} autoCapitalize="off" autoComplete="off"
           aria-invalid={!!error} aria-describedby={`${list}-note`} aria-autocomplete="list" aria-controls={options.length > 0 ? list : undefined} aria-activedescendant={options.length > 0 ? `${list}-${active}` : undefined}
-          onChange={({ target }) => (change(target.value), suggest(target.value.slice(0, target.selectionStart)))} onKeyDown={press} onBlur={() => setOptions([])} onClick={() => setOptions([])}
+          onChange={({ target }) => (change(target.value), suggest(target.value.slice(0, target.selectionStart)))} onKeyDown={press}
+          onFocus={() => ((visited.current = true), focused())} onBlur={() => setOptions([])} onClick={() => setOptions([])}
         />
         {options.length > 0 && (
           <ul id={list} role="listbox" aria-label="Completions">
             {options.map((option, i) => (
               <li key={option.label} id={`${list}-${i}`} role="option" aria-selected={i === active} onMouseDown={(event) => (event.preventDefault(), accept(option))}>
-                <Text>{option.label}</Text> <Text className="muted">{exampleOf(option.value)}</Text>
+                <Text>{option.label}</Text> <Text className="muted">{option.parameters ?? exampleOf(option.value)}</Text>
               </li>
             ))}
           </ul>
         )}
       </div>
       <div id={`${list}-note`}>
-        {error ? <Text className="bad">{error}</Text> : result?.error && <Text className="warn">{`With this run's data: ${firstLine(result.error)}`}</Text>}
-        {value && (value.length <= 40 && !error && !result?.error ? <Text className="mono muted">{`= ${value}`}</Text> : <><span className="muted">{result?.value ? "Preview" : "Last valid preview"}, with this run's data</span><Text className="mono value">{spaced(value)}</Text></>)}
+        {error ? <Text className="bad">{error}</Text> : result?.error && <Text className="warn">{`With the test data: ${firstLine(result.error)}`}</Text>}
+        {value && (value.length <= 40 && !error && !result?.error ? <Text className="mono muted">{`= ${value}`}</Text> : <><span className="muted">{result?.value ? "Preview" : "Last valid preview"}, with the test data</span><Text className="mono value">{spaced(value)}</Text></>)}
       </div>
     </div>
   );

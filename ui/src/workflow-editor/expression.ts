@@ -1,4 +1,5 @@
 // These functions work on the text of CEL expressions. The node parses and evaluates them.
+import { functions, listMethods, stringMethods } from "./signatures.js";
 
 /** Token is a piece of an expression. Joining all tokens restores the text. */
 export interface Token {
@@ -27,6 +28,16 @@ const reserved = /^(in|as|break|const|continue|else|false|for|function|if|import
 /** selector returns the text that selects a field: `.total`, or `["unit price"]` if the name is not an identifier. */
 export const selector = (name: string): string => (/^[A-Za-z_]\w*$/.test(name) && !reserved.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`);
 
+/** openHole returns the unfinished expression at the end of a template, or undefined if the template ends in plain text. */
+export const openHole = (template: string): string | undefined => /\{\{((?:(?!\}\}|\{\{)[^])*)$/.exec(template)?.[1];
+
+/** withPath appends a path to the text before the caret. It completes a path that the text has begun. */
+export function withPath(before: string, path: string, template: boolean): string {
+  if (template && openHole(before) === undefined) return `${before}{{ ${path} }}`;
+  const begun = /[\w.[\]]*$/.exec(before)?.[0] ?? "";
+  return path.startsWith(begun) ? before + path.slice(begun.length) : `${before}${begun.endsWith("[") ? "" : " "}${path}`;
+}
+
 /** renameStep replaces the references to a step. It leaves strings, and fields that have the same name, unchanged. */
 export function renameStep(tokens: Token[], from: string, to: string): string {
   const texts = tokens.map(({ text }) => text);
@@ -50,12 +61,14 @@ export interface Completion {
   label: string;
   /** The value in the chosen run, if it is known. */
   value: unknown;
+  /** The parameters of a function, in parentheses. */
+  parameters?: string;
 }
 
 const isObject = (value: unknown): value is Record<string, unknown> => typeof value === "object" && value !== null && !Array.isArray(value);
 const maxCompletions = 8;
 
-/** complete suggests variables and fields for the text before the caret. `scope` has the variables, with any known values. */
+/** complete suggests variables, fields and functions for the text before the caret. `scope` has the variables, with any known values. */
 export function complete(before: string, scope: Record<string, unknown>): Completion[] {
   if (["string", "number"].includes(tokenize(before).at(-1)?.kind ?? "")) return [];
   const names = { ...scope };
@@ -64,8 +77,14 @@ export function complete(before: string, scope: Record<string, unknown>): Comple
   for (const [, list = "", name = ""] of before.matchAll(/([\w.[\]]+)\s*\.(?:map|filter|all|exists|exists_one)\(\s*(\w+)\s*,/g)) names[name] = resolve(`${list}.0`);
   const [, chain = "", typed = ""] = /(?<![\w.)\]])((?:[\w[\]]+\.)*)(\w*)$/.exec(before) ?? [];
   const parent = chain ? resolve(chain) : typed && names;
-  if (!isObject(parent)) return [];
-  return Object.keys(parent).filter((key) => key.startsWith(typed) && key !== typed).slice(0, maxCompletions).map((key) => ({
-    from: before.length - typed.length - (chain ? 1 : 0), insert: chain ? selector(key) : key, label: key, value: parent[key],
+  const fields = Object.entries(isObject(parent) ? parent : {}).filter(([key]) => key.startsWith(typed) && key !== typed).map(([key, value]) => ({
+    from: before.length - typed.length - (chain ? 1 : 0), insert: chain ? selector(key) : key, label: key, value,
   }));
+  const methods = !chain ? undefined : Array.isArray(parent) ? listMethods : typeof parent === "string" ? stringMethods : undefined;
+  const start = methods ? typed : chain + typed;
+  const calls = (methods ?? (start && !Object.hasOwn(names, start) ? functions : [])).filter((signature) => signature.startsWith(start)).map((signature) => {
+    const [label = "", parameters = ""] = signature.split(/(?=\()/);
+    return { from: before.length - start.length, insert: parameters === "()" ? signature : `${label}(`, label, value: undefined, parameters };
+  });
+  return [...fields, ...calls].slice(0, maxCompletions);
 }

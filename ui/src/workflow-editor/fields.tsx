@@ -79,16 +79,19 @@ export function Setting({ edit, name, label, type, placeholder, hint, end, empty
   );
 }
 
-/** Choice edits a key that has a few values. The first is the default. */
-export function Choice({ edit, name, label, options }: { edit: Edit; name: string; label: string; options: Record<string, string> }) {
-  const [preset] = Object.keys(options);
+/** Select edits a string that has a few values. The first is the default, which is not written. Any other current value is also listed. */
+export function Select({ id, options, json, change }: { id: string; options: Record<string, string>; json: string | undefined; change: (json: string | undefined) => void }) {
+  const [preset = ""] = Object.keys(options);
+  const current = textOf(json) || preset;
   return (
-    <Labelled label={label}>
-      {(id) => (
-        <select id={id} value={textOf(edit.step.keys[name]) || preset} onChange={({ target: { value } }) => setKey(edit, name, value === preset ? undefined : JSON.stringify(value))}>
-          {Object.entries(options).map(([value, text]) => <option key={value} value={value}>{text}</option>)}
-        </select>
-      )}
-    </Labelled>
+    <select id={id} value={current} onChange={({ target: { value } }) => change(value === preset ? undefined : JSON.stringify(value))}>
+      {Object.entries(options).map(([value, text]) => <option key={value} value={value}>{text}</option>)}
+      {!Object.hasOwn(options, current) && <option value={current}>{current}</option>}
+    </select>
   );
 }
+
+/** Choice edits a key that has a few values. */
+export const Choice = ({ edit, name, label, options }: { edit: Edit; name: string; label: string; options: Record<string, string> }) => (
+  <Labelled label={label}>{(id) => <Select id={id} options={options} json={edit.step.keys[name]} change={(json) => setKey(edit, name, json)} />}</Labelled>
+);

@@ -18,6 +18,7 @@ export interface Actions {
   drag: (step: Step | undefined) => void;
   drop: (place: Place) => void;
   shift: (id: number, by: -1 | 1) => void;
+  duplicate: (id: number) => void;
   remove: (id: number) => void;
 }
 
@@ -138,11 +139,12 @@ function Card({ step, framed }: { step: Step; framed: boolean }) {
     // Enter on the selected step moves the focus to its settings, and Escape moves it back.
     if (event.key === "Enter" && selected === step.id) (event.preventDefault(), document.querySelector<HTMLElement>(".inspector fieldset :is(input:not([readonly]), textarea, select, button)")?.focus());
     if (by) (event.preventDefault(), actions?.shift(step.id, by));
+    if (actions && event.key === "d" && (event.ctrlKey || event.metaKey)) (event.preventDefault(), actions.duplicate(step.id));
     if (event.key === "Delete" || event.key === "Backspace") actions?.remove(step.id);
   };
   return (
     <button
-      className={`${framed ? "frame-title" : "step-card"}${invalid === step.id ? " invalid" : ""}`} data-step={step.id} aria-current={selected === step.id} aria-keyshortcuts={actions && "Alt+ArrowUp Alt+ArrowDown Delete"}
+      className={`${framed ? "frame-title" : "step-card"}${invalid === step.id ? " invalid" : ""}`} data-step={step.id} aria-current={selected === step.id} aria-keyshortcuts={actions && "Alt+ArrowUp Alt+ArrowDown Control+D Delete"}
       onClick={() => select(step.id)} onKeyDown={press} draggable={!!actions}
       onDragStart={(event) => (event.dataTransfer.setData("text/plain", look.title), actions?.drag(step))} onDragEnd={() => actions?.drag(undefined)}
     >

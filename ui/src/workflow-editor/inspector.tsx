@@ -1,10 +1,13 @@
 import { useState, type ReactNode } from "react";
 import type { Object as ObjectJSON } from "../api/messages";
 import { LiveData } from "../common/components";
+import { IconWiden } from "../common/icons";
+import { DataView } from "../common/data-view";
 import { Menu } from "../common/menu";
-import { Text, Value } from "../common/text";
+import { Text } from "../common/text";
 import { Traceback } from "../common/traceback";
 import { useLive } from "../live/live";
+import { useQueryFlag } from "../router";
 import type { Row } from "../waterfall/rows";
 import { Arguments } from "./arguments";
 import { describe, newBranch } from "./catalog";
@@ -30,25 +33,30 @@ interface Props {
   actions: Actions | undefined;
   /** leave returns the focus to the graph. */
   leave: () => void;
+  /** The panel that tests the step. */
+  test: ReactNode;
 }
 
 /** Inspector edits the selected step. */
-export function Inspector({ root, step, change, connections, surroundings, row, result, actions, leave }: Props) {
+export function Inspector({ root, step, change, connections, surroundings, row, result, actions, leave, test }: Props) {
   const [tab, setTab] = useState("");
+  const [wide, setWide] = useQueryFlag("wide");
   const edit: Edit = { step, change: (changed, field) => change(update(root, step.id, () => changed), field && `${step.id} ${field}`) };
   const look = describe(step, connections);
   const isRoot = step === root;
   const tabs = { "": step.kind === "run" ? "Arguments" : "Settings", ...(step.kind === "run" && { retries: "Retries" }), errors: "On error", output: "Output" };
   return (
-    <aside className="inspector" aria-label="Step settings" onKeyDown={(event) => event.key === "Escape" && !event.defaultPrevented && leave()}>
+    <aside className={wide ? "inspector widened" : "inspector"} aria-label="Step settings" onKeyDown={(event) => event.key === "Escape" && !event.defaultPrevented && leave()}>
       <header>
         {!isRoot && <Badge of={look} />}
         <h2><Text>{isRoot ? "Workflow" : look.title}</Text></h2>
         {!isRoot && <Text className="muted">{step.kind === "run" ? (look.title === textOf(step.keys.run) ? "" : textOf(step.keys.run)) : look.title === look.label ? "" : look.label}</Text>}
+        <button className="icon widen" aria-label="Widen the panel" title="Widen the panel" aria-pressed={wide} onClick={() => setWide(!wide)}><IconWiden /></button>
         {actions && !isRoot && (
           <Menu className="icon" label={<><span aria-hidden="true">⋯</span><span className="hidden">Step actions</span></>}>
             <button onClick={() => actions.shift(step.id, -1)}>Move up</button>
             <button onClick={() => actions.shift(step.id, 1)}>Move down</button>
+            <button onClick={() => actions.duplicate(step.id)}>Duplicate step</button>
             <button onClick={() => actions.remove(step.id)}>Delete step</button>
           </Menu>
         )}
@@ -62,12 +70,13 @@ export function Inspector({ root, step, change, connections, surroundings, row, 
         <fieldset disabled={!actions}>
           {isRoot ? <WorkflowSettings edit={edit} /> : tab === "retries" ? <Retries edit={edit} /> : tab === "errors" ? <Errors edit={edit} /> : tab === "output" ? <Output step={step} row={row} result={result} /> : (
             <>
-              <Settings edit={edit} />
+              <Settings edit={edit} connections={connections} />
               <Name root={root} step={step} change={change} />
             </>
           )}
         </fieldset>
       </SurroundingsContext>
+      {test}
     </aside>
   );
 }
@@ -95,11 +104,11 @@ function Expression({ edit, name, label, hint, end }: { edit: Edit; name: string
   return <Labelled label={label} hint={hint} end={end}>{(id) => <ExpressionField id={id} field={name} text={textOf(edit.step.keys[name])} change={(text) => setKey(edit, name, JSON.stringify(text))} />}</Labelled>;
 }
 
-function Settings({ edit }: { edit: Edit }) {
+function Settings({ edit, connections }: { edit: Edit; connections: ObjectJSON[] }) {
   const concurrency = <Setting edit={edit} name="concurrency" label="Maximum at a time" type="number" placeholder="256" />;
   switch (edit.step.kind) {
     case "run":
-      return <Arguments edit={edit} />;
+      return <Arguments edit={edit} connections={connections} />;
     case "map":
       return <><Items edit={edit} />{concurrency}</>;
     case "switch":
@@ -205,6 +214,6 @@ const WorkflowSettings = ({ edit }: { edit: Edit }) => (
 
 function Output({ step, row, result }: { step: Step; row: Row | undefined; result: string | undefined }) {
   const live = useLive("Tasks/GetCall", row?.id ? { id: row.id } : undefined, 3000);
-  if (!row?.id) return result ? <Value json={result} /> : <span className="muted">{nameOf(step) || step.kind === "run" ? "The chosen run has no result for this step." : "Name this step and run the draft to see its result."}</span>;
-  return <LiveData live={live} rows={2}>{({ error, result }) => (error ? <Traceback>{error.traceback || `${error.type}: ${error.message}`}</Traceback> : <Value json={result} />)}</LiveData>;
+  if (!row?.id) return result ? <DataView label="Output" json={result} /> : <span className="muted">{nameOf(step) || step.kind === "run" ? "The chosen run has no result for this step." : "Name this step and run the draft to see its result."}</span>;
+  return <LiveData live={live} rows={2}>{({ error, result }) => (error ? <Traceback>{error.traceback || `${error.type}: ${error.message}`}</Traceback> : <DataView label="Output" json={result} />)}</LiveData>;
 }

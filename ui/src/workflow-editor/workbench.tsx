@@ -5,14 +5,17 @@ import { Dialog } from "../common/components";
 import { IconRedo, IconUndo } from "../common/icons";
 import { isConnection } from "../connections/types";
 import type { Entry } from "./catalog";
-import { useVariables, type ChosenRun } from "./chosen-run";
+import type { ChosenRun } from "./chosen-run";
 import { textOf, withKeys, type Step } from "./document";
 import type { Draft } from "./draft";
-import { find, insert, move, placeOf, remove, shift, unusedName, type Place } from "./edits";
+import { duplicate, find, insert, move, placeOf, remove, shift, unusedName, type Place } from "./edits";
 import type { Surroundings } from "./expression-field";
 import { Graph, type Actions } from "./graph";
 import { Inspector } from "./inspector";
 import { Palette } from "./palette";
+import type { Pins } from "./pins";
+import { useStepData } from "./step-data";
+import { StepTest } from "./step-test";
 
 /** Fault is the first problem that the node finds in the draft. `step` is the ID of the step that has it. */
 export type Fault = NonNullable<Surroundings["fault"]> & { step: number | undefined };
@@ -22,6 +25,7 @@ interface Props {
   processors: ObjectJSON[];
   trigger: string;
   chosen: ChosenRun;
+  pins: Pins;
   fault: Fault | undefined;
   selected: number | undefined;
   select: (id: number) => void;
@@ -33,7 +37,7 @@ const takesInput = (name: string): Promise<boolean> =>
   callApi("Objects/Get", { kind: "KIND_SOCKET", name }).then(({ related = [] }) => !related.some(({ task }) => task) || related.some(({ argument }) => argument && !["KEYWORD_ONLY", "VAR_KEYWORD"].includes(argument.kind ?? "")), () => true);
 
 /** Workbench is the Graph tab: the palette, the graph and the settings of the selected step. */
-export function Workbench({ draft, processors, trigger, chosen, fault, selected, select, readOnly }: Props) {
+export function Workbench({ draft, processors, trigger, chosen, pins, fault, selected, select, readOnly }: Props) {
   const { root } = draft;
   const step = find(root, selected) ?? root;
   const connections = processors.filter(isConnection);
@@ -72,13 +76,18 @@ export function Workbench({ draft, processors, trigger, chosen, fault, selected,
       else if (source) (draft.change(move(root, source.id, place)), show(source.id));
     },
     shift: (id, by) => (draft.change(shift(root, id, by)), show(id)),
+    duplicate: (id) => {
+      const [changed, copy] = duplicate(root, id);
+      draft.change(changed);
+      show(copy);
+    },
     remove: (id) => {
       const place = placeOf(root, id);
       draft.change(remove(root, id));
       if (place) show(find(root, place.parent)?.lanes[place.lane]?.steps[place.index - 1]?.id ?? place.parent);
     },
   };
-  const { result, ...variables } = useVariables(draft, step, chosen);
+  const { result, scope, preview, ...data } = useStepData(draft, step, chosen, pins);
   return (
     <div className="workbench">
       {!readOnly && <Palette processors={processors} pick={(entry) => void add(entry, nextPlace())} drag={(entry) => (dragged.current = entry)} />}
@@ -98,7 +107,8 @@ export function Workbench({ draft, processors, trigger, chosen, fault, selected,
       </div>
       <Inspector
         key={step.id} root={root} step={step} change={draft.change} connections={connections} row={chosen.rowOf(step)} result={result} actions={actions}
-        surroundings={{ ...variables, fault: fault?.step === step.id ? fault : undefined }} leave={() => show(step.id)}
+        surroundings={{ scope, preview, fault: fault?.step === step.id ? fault : undefined }} leave={() => show(step.id)}
+        test={step !== root && <StepTest step={step} connections={connections} pins={pins} readOnly={readOnly} {...data} />}
       />
       {adding && <Dialog title="Add a step" close={() => setAdding(undefined)}><Palette processors={processors} pick={(entry) => void add(entry, adding)} /></Dialog>}
     </div>

@@ -3,41 +3,52 @@ import type { Awaited, CallInfo } from "../api/messages";
 import { useLive } from "../live/live";
 import { useOnce } from "../live/query";
 import { useDisabledReason } from "../common/action";
-import { Text } from "../common/text";
+import { isDurable, isMember } from "../common/call";
 import { eventAt, type Part } from "./tree";
 
-/**
- * useEventPart returns the part of a workflow that waits for an event, with its title and form. Lists of calls do not
- * include a workflow's definition, so it may have to be fetched. `ready` is false until then.
- */
-export function useEventPart(call: CallInfo, { path = "" }: Awaited): { part: Part | undefined; ready: boolean } {
-  const missing = !!call.isWorkflow && !call.arguments;
+/** useDefined returns the event part at a path of a workflow. Lists of calls do not include a workflow's definition, so it may have to be fetched. */
+function useDefined(call: CallInfo | undefined, path = "") {
+  const missing = !!call?.isWorkflow && !call.arguments;
   const { data, error } = useOnce("Tasks/GetCall", missing ? { id: call.id, arguments: true } : undefined);
   const defined = data ?? call;
-  return { part: useMemo(() => eventAt(defined, path), [defined.arguments, path]), ready: !missing || !!data || !!error };
+  return { part: useMemo(() => defined && eventAt(defined, path), [defined?.arguments, path]), ready: !missing || !!data || !!error };
 }
 
-/** ReviewButton is enabled for the workflow's owner and for users with permission on the event. */
-export function ReviewButton({ call, awaited, answer }: { call: CallInfo; awaited: Awaited; answer: (awaited: Awaited) => void }) {
+/** The number of a run's waiting workflows that are searched for a nested event. */
+const maxNested = 100;
+
+/** useEventPart returns the part of a workflow that waits for an event, with its title and form. `ready` is false until it has loaded. */
+export function useEventPart(call: CallInfo, awaited: Awaited): { part: Part | undefined; ready: boolean } {
+  const own = useDefined(call, awaited.path);
+  // The event can belong to a workflow that a step returned. Its path then continues in that workflow's definition.
+  const nested = !!call.isWorkflow && !isMember(call) && own.ready && !own.part;
+  const { data, error } = useOnce("Tasks/ListCalls", nested ? { tracking: call.tracking, awaiting: true, ascend: true, rows: maxNested, noTotal: true } : undefined, { version: awaited.since });
+  const isSame = ({ event, since, path = "" }: Awaited) => event === awaited.event && since === awaited.since && (!path || `.${awaited.path}`.endsWith(`.${path}`));
+  const holder = data?.calls?.find((one) => one.id !== call.id && !isMember(one) && one.awaits?.some(isSame));
+  const inner = useDefined(holder, holder?.awaits?.find(isSame)?.path);
+  return nested ? { part: inner.part, ready: (!!data || !!error) && inner.ready } : own;
+}
+
+/** useAnswerDenial returns why the user cannot answer an event. The call's owner and users with permission on the event can. */
+export function useAnswerDenial(call: CallInfo, awaited: Awaited): string | undefined {
   const disabledReason = useDisabledReason({ permission: "RUN_TASK", on: `event:${awaited.event}` });
-  const owns = useLive("Access/WhoAmI", {}, 30_000).data?.user === call.owner;
+  return useLive("Access/WhoAmI", {}, 30_000).data?.user === call.owner ? undefined : disabledReason;
+}
+
+/** An AI agent waits for this event, followed by the ID of a tool call, before it runs the tool. */
+export const approvalPrefix = "approve:";
+
+/** isToolApproval reports whether an agent asks to run a tool. It would treat an answer with another value than true as a rejection. */
+export const isToolApproval = ({ event = "" }: Awaited, question = ""): boolean => event.startsWith(approvalPrefix) && /^\{\s*"tool"\s*:/.test(question);
+
+/** hasValue reports whether an event has a value to review: a workflow's input, or a durable function's question. */
+export const hasValue = (call: CallInfo, awaited: Awaited): boolean => !isDurable(call) || !!awaited.hasQuestion;
+
+export function ReviewButton({ call, awaited, answer }: { call: CallInfo; awaited: Awaited; answer: (awaited: Awaited) => void }) {
+  const denial = useAnswerDenial(call, awaited);
   return (
-    <button className="main" disabled={!owns && !!disabledReason} title={owns ? undefined : disabledReason} onClick={() => answer(awaited)}>
+    <button className="main" disabled={!!denial} title={denial} onClick={() => answer(awaited)}>
       Review…
     </button>
-  );
-}
-
-/** ApprovalBar keeps the next decision of a run in reach on a phone, where its row may be far down the page. */
-export function ApprovalBar({ call, awaited, answer }: { call: CallInfo; awaited: Awaited; answer: (awaited: Awaited) => void }) {
-  const { part } = useEventPart(call, awaited);
-  return (
-    <div className="approval-bar" role="group" aria-label="Awaiting approval">
-      <div>
-        <span className="muted">Awaiting approval</span>
-        <b><Text>{part?.heading ?? awaited.event}</Text></b>
-      </div>
-      <ReviewButton call={call} awaited={awaited} answer={answer} />
-    </div>
   );
 }

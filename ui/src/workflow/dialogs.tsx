@@ -3,16 +3,16 @@ import { callApi, toApiError, type ApiError } from "../api/client";
 import type { Awaited, CallInfo, SubmitResponse } from "../api/messages";
 import { refresh } from "../live/live";
 import { useOnce } from "../live/query";
-import { isDurable } from "../common/call";
 import { Dialog, ErrorMessage } from "../common/components";
+import { DataView } from "../common/data-view";
 import { asJSON } from "../common/json";
-import { Text, Value } from "../common/text";
+import { Text } from "../common/text";
 import { TextArea } from "../common/text-area";
 import { navigate, href } from "../router";
 import { errorOf, inputOf } from "../run/fields";
 import { FieldInput } from "../run/form";
 import { answerFields } from "./answer-form";
-import { useEventPart } from "./approvals";
+import { hasValue, isToolApproval, useEventPart } from "./approvals";
 
 /** ApprovalDialog approves an event that a workflow waits for, or rejects it, which fails the part. It is not a form, so Enter does neither. */
 export function ApprovalDialog({ call, awaited, close }: { call: CallInfo; awaited: Awaited; close: () => void }) {
@@ -22,8 +22,7 @@ export function ApprovalDialog({ call, awaited, close }: { call: CallInfo; await
   const [error, setError] = useState<ApiError>();
   const [busy, setBusy] = useState(false);
   const rejecting = reason.trim() !== "";
-  // The event of a durable function has no input to review.
-  const question = useOnce("Workflows/GetQuestion", isDurable(call) ? undefined : { id, event: awaited.event ?? "", path: awaited.path ?? "" });
+  const question = useOnce("Workflows/GetQuestion", hasValue(call, awaited) ? { id, event: awaited.event ?? "", path: awaited.path ?? "" } : undefined);
   const { part, ready } = useEventPart(call, awaited);
   const [texts, setTexts] = useState<Record<number, string>>({});
   const [checked, setChecked] = useState(false);
@@ -40,17 +39,17 @@ export function ApprovalDialog({ call, awaited, close }: { call: CallInfo; await
   };
   return (
     <Dialog title={part?.heading ?? `Approve or reject “${awaited.event}”`} close={close}>
-      {!isDurable(call) && (
+      {hasValue(call, awaited) && (
         <div className="question" role="group" aria-label="Value under review">
           <span className="muted">Value under review</span>
-          {question.error ? <ErrorMessage error={question.error} /> : question.data ? <Value json={question.data.value === "null" ? undefined : question.data.value} /> : <span className="muted">…</span>}
+          {question.error ? <ErrorMessage error={question.error} /> : question.data ? <DataView label="Value" json={question.data.value === "null" ? undefined : question.data.value} /> : <span className="muted">…</span>}
         </div>
       )}
       {fields.length > 0 ? (
         <div className="run-form answer">
           {fields.map((field, i) => <FieldInput key={field.name} field={field} error={checked || field.text ? errorOf(field, fields) : undefined} change={(text) => setTexts({ ...texts, [i]: text })} />)}
         </div>
-      ) : (
+      ) : isToolApproval(awaited, question.data?.value) ? null : (
         <label>
           Value to approve with, as JSON or text (optional)
           <textarea rows={3} spellCheck={false} value={data} onChange={(event) => setData(event.target.value)} autoFocus />

@@ -1,6 +1,6 @@
 import { useState } from "react";
 import type { Awaited, CallInfo } from "../api/messages";
-import { CallLink, CallTarget, firstLine, isDurable } from "../common/call";
+import { approvalsOf, CallLink, CallTarget, firstLine } from "../common/call";
 import { Empty, LiveData } from "../common/components";
 import { count } from "../common/count";
 import { usePager } from "../common/pager";
@@ -11,12 +11,12 @@ import { Since, Time } from "../common/time";
 import { useLive } from "../live/live";
 import { useOnce } from "../live/query";
 import { href, Link } from "../router";
-import { ReviewButton, useEventPart } from "./approvals";
+import { hasValue, ReviewButton, useEventPart } from "./approvals";
 import { ApprovalDialog } from "./dialogs";
 
 const pageSize = 20;
 
-/** Request is the first event that a call waits for. */
+/** Request is the first approval that a call waits for. */
 interface Request {
   call: CallInfo;
   awaited: Awaited;
@@ -41,7 +41,7 @@ export function Approvals() {
 /** Inbox lists either workflows or durable calls, because the API cannot list both together. */
 function Inbox({ durable, review }: { durable: boolean; review: (request: Request) => void }) {
   const [pageToken, pager] = usePager();
-  const request = { awaiting: true, ascend: true, rows: pageSize };
+  const request = { awaiting: true, approvals: true, ascend: true, rows: pageSize };
   const live = useLive("Tasks/ListCalls", { ...request, durable, pageToken }, 3000);
   const anyDurable = !!useLive("Tasks/ListCalls", { ...request, durable: true, pageToken: "" }, 3000).data?.calls;
   if (durable && !anyDurable) return null;
@@ -54,7 +54,7 @@ function Inbox({ durable, review }: { durable: boolean; review: (request: Reques
           <>
             <p className="muted">{count(total, durable ? "durable call" : "workflow")}</p>
             <Table
-              rows={calls.flatMap((call) => (call.awaits?.[0] ? [{ call, awaited: call.awaits[0] }] : []))} keyOf={({ call }) => call.id}
+              rows={calls.flatMap((call) => approvalsOf(call).slice(0, 1).map((awaited) => ({ call, awaited })))} keyOf={({ call }) => call.id}
               columns={[
                 { name: "Request", className: "name", cell: (row) => <Event {...row} /> },
                 { name: durable ? "Function" : "Workflow", className: "name", cell: ({ call }) => <>{call.socket && <CallTarget of={call} />} <CallLink id={call.id} /></> },
@@ -73,7 +73,7 @@ function Inbox({ durable, review }: { durable: boolean; review: (request: Reques
 }
 
 function Event({ call, awaited }: Request) {
-  const others = (call.awaits?.length ?? 1) - 1;
+  const others = approvalsOf(call).length - 1;
   const title = useEventPart(call, awaited).part?.heading;
   return (
     <>
@@ -83,6 +83,6 @@ function Event({ call, awaited }: Request) {
 }
 
 function Preview({ call, awaited }: Request) {
-  const { data } = useOnce("Workflows/GetQuestion", isDurable(call) ? undefined : { id: call.id, event: awaited.event, path: awaited.path, smallOnly: true });
+  const { data } = useOnce("Workflows/GetQuestion", hasValue(call, awaited) ? { id: call.id, event: awaited.event, path: awaited.path, smallOnly: true } : undefined, { version: awaited.since });
   return <Text className="mono muted">{data?.value === "null" ? "" : data?.value ? firstLine(data.value) : data?.size && size(data.size)}</Text>;
 }

@@ -1,5 +1,5 @@
 import type { CallInfo, PartInfo } from "../api/messages";
-import { ended } from "../common/call";
+import { ended, stateOf as callStateOf } from "../common/call";
 import { isWithin, type Part } from "./tree";
 
 /**
@@ -38,7 +38,7 @@ export function outlineOf(parts: PartInfo[]): Outline {
 export function stateOf(call: CallInfo, part: Part, own: CallInfo | undefined, inner: CallInfo[], outline: Outline): string {
   const reported = outline.of.get(part.path);
   if (!own?.error && call.awaits?.some((a) => isWithin(a.path, part.path))) return "waiting";
-  if (own) return reported === "taken over" ? reported : (own.state ?? "");
+  if (own) return reported === "taken over" ? reported : (callStateOf(own) ?? "");
   if (!part.path) return call.state ?? "";
   if (reported === "not taken") return reported;
   if (inner.some((step) => !ended(step.state))) return "running";

@@ -5,7 +5,7 @@ import { asData } from "../common/call";
 export interface Part {
   path: string;
   kind: (typeof kinds)[number];
-  /** The part's name, followed by its target. An approval can have a title of its own instead. */
+  /** The part's name, followed by its target unless that is an expression. An approval can have a title of its own instead. */
   title: string;
   /** The part's socket, event, duration or expression. */
   target: string;
@@ -52,7 +52,8 @@ function read(json: unknown, path: string, role: string): Part {
   const each = kind === "map" && typeof what === "object" ? read(what, "", "").target : `${what as string}`;
   const own = kind === "pipeline" || kind === "parallel" || kind === "funnel" || kind === "switch" ? "" : each;
   const heading = (form.title as string | undefined) || undefined;
-  return { path, kind, title: heading ?? [form.name, own].filter(Boolean).join(": "), heading, form: form.form, target: own, role, parts };
+  const computed = kind === "value" || kind === "filter" || kind === "template";
+  return { path, kind, title: heading ?? [form.name, !(computed && form.name) && own].filter(Boolean).join(": "), heading, form: form.form, target: own, role, parts };
 }
 
 /** stepsOf returns the calls of a run that are steps of a workflow, including the steps of its members. */

@@ -1,0 +1,3 @@
+import { useLive } from "../live/live";
+
+export const useSources = () => useLive("Objects/List", { kind: "KIND_SOURCE" }, 3000);

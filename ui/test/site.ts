@@ -1,0 +1,71 @@
+// Tests the manual's website, which `make docs` builds into bin/site. `make docs-test` runs this file.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { extname, join } from "node:path";
+import { after, test } from "node:test";
+import { open } from "./browser.js";
+import { within } from "./visitor.js";
+
+const types: Record<string, string> = { ".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".json": "application/json", ".svg": "image/svg+xml" };
+const server = createServer((request, response) => {
+  const path = new URL(request.url ?? "/", "http://site").pathname.replace(/\/$/, "/index.html");
+  readFile(join("../bin/site", path)).then(
+    (content) => response.writeHead(200, { "content-type": types[extname(path)] ?? "text/plain" }).end(content),
+    () => response.writeHead(404).end(),
+  );
+});
+await once(server.listen(0, "127.0.0.1"), "listening");
+const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+const browser = await open();
+after(async () => (await browser.close(), server.close()));
+
+/** visit opens a page, and blocks and records its requests to other hosts. */
+async function visit(path: string, colorScheme: "light" | "dark" = "light") {
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, colorScheme });
+  context.setDefaultTimeout(within(60));
+  const foreign: string[] = [];
+  await context.route((url) => url.origin !== origin, (route) => (foreign.push(route.request().url()), route.abort()));
+  const page = await context.newPage();
+  await page.goto(origin + path);
+  return { page, foreign };
+}
+
+test("search finds the right guide, and nothing is requested from another host", async () => {
+  for (const [word, guide] of Object.entries({ idempotency: "/guides/retries/", backup: "/operations/backup/", Kafka: "/guides/sources/" })) {
+    const { page, foreign } = await visit("/");
+    const box = page.getByRole("textbox", { name: "Search" });
+    await box.fill(word); // typing it would also show the results of its prefixes
+    await box.press("End");
+    const found = await page.locator(".md-search-result__item a").first().getAttribute("href");
+    assert.ok(found?.startsWith(origin + guide), `${word} finds ${found}`);
+    assert.deepEqual(foreign, []);
+    await page.context().close();
+  }
+});
+
+test("a page has navigation, copy buttons and a dark theme", async () => {
+  const { page, foreign } = await visit("/start/", "dark");
+  await page.locator("body[data-md-color-scheme=slate]").waitFor();
+  await page.getByRole("button", { name: "Copy to clipboard" }).first().waitFor();
+  await page.getByRole("link", { name: "Concepts", exact: true }).first().click();
+  await page.getByRole("heading", { name: "Networks and nodes" }).waitFor();
+  assert.deepEqual(foreign, []);
+});
+
+test("the copy button of a terminal session copies only its commands", async () => {
+  const { page } = await visit("/guides/data-flow/");
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await page.locator(".highlight", { hasText: "-n paid" }).getByRole("button", { name: "Copy to clipboard" }).click();
+  await page.getByText("Copied to clipboard").waitFor({ state: "attached" });
+  const lines = (await page.evaluate(() => navigator.clipboard.readText())).trim().split("\n");
+  assert.deepEqual(lines, ["flowcli add plug -n paid -s shop.total -t shop.receipt", "flowcli run shop.total 4 2 --follow"]);
+});
+
+test("a pipe in a table's code has no backslash", async () => {
+  const { page } = await visit("/reference/functions/");
+  await page.getByRole("cell", { name: "Optional[X], X | None", exact: true }).waitFor();
+});
