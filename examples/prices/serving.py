@@ -5,9 +5,9 @@ from elasticcode import batched
 
 
 @batched(size=32, wait="10ms")
-async def _predict(requests: list[tuple]) -> list[float]:
-    weights, features = map(np.array, zip(*requests))
-    return (weights * features).sum(axis=1).tolist()
+async def _predict(requests: list[tuple[np.ndarray, list[float]]]) -> list[float]:
+    weights, features = map(np.array, zip(*requests, strict=True))
+    return [float(price) for price in (weights * features).sum(axis=1)]
 
 
 async def predict(weights: np.ndarray, area: float, rooms: int) -> float:

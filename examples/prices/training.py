@@ -1,5 +1,7 @@
 """Cleans a table of house sales, and fits a linear model to it."""
 
+from typing import Any
+
 import numpy as np
 import pandas as pd
 from elasticcode import File, this_call
@@ -10,7 +12,7 @@ def clean(raw: File) -> pd.DataFrame:
     return sales[sales["price"] > 0]
 
 
-def train(sales: pd.DataFrame) -> dict:
+def train(sales: pd.DataFrame) -> dict[str, Any]:
     features = sales[["area", "rooms"]].assign(base=1).to_numpy()
     prices = sales["price"].to_numpy()
     weights = np.linalg.lstsq(features, prices, rcond=None)[0]
@@ -23,7 +25,7 @@ def _plot(actual: np.ndarray, predicted: np.ndarray) -> bytes:
     scale = 380 / actual.max()
     dots = "".join(
         f'<circle cx="{x * scale:.0f}" cy="{400 - y * scale:.0f}" r="2" fill="steelblue"/>'
-        for x, y in zip(actual[:500], predicted)
+        for x, y in zip(actual[:500], predicted, strict=False)
     )
     return f"""<svg xmlns="http://www.w3.org/2000/svg" width="400" height="400">
 <rect width="400" height="400" fill="white"/><path d="M0 400L400 0" stroke="gray"/>{dots}

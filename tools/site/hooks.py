@@ -1,0 +1,70 @@
+"""MkDocs hooks that let the pages stay plain Markdown, as they read in the repository."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path
+from typing import Any
+
+from mkdocs.structure.files import File
+
+ROOT = Path(__file__).resolve().parents[2]
+DOCS = ROOT / "docs"
+LINK = re.compile(r"\]\((\.\./[^)#\s]*)(#[^)\s]*)?\)")
+# Unlike GitHub, MkDocs needs a blank line after a list item that has several paragraphs.
+ITEM_AFTER_PARAGRAPH = re.compile(r"(\n\n(?: {2,3}\S.*\n)+)(?=- |\d+\. )")
+# Unlike GitHub, MkDocs shows the backslash before a pipe in a table's code. It needs none there.
+TABLE_CODE = re.compile(r"`[^`\n]*`")
+TABLE_ROW = re.compile(r"^ *\|.*", re.MULTILINE)
+UNMARKED_SESSION = re.compile(r"```(?=\n *\$ )")
+# Search ranks a guide above a reference page with the same words.
+BOOSTS = {"guides": 2.0, "operations": 2.0, "reference": 0.5, "internals": 0.3, "decisions": 0.1, "source": 0.1}
+BOOSTS["operations/security.md"] = 1.0  # it has a section on most subjects
+
+
+def on_config(config: Any) -> None:
+    """Builds the navigation from the index, and the anchors as GitHub does."""
+    config.nav = [{"Home": "README.md"}]
+    for section in (DOCS / "README.md").read_text("utf-8").split("\n## ")[1:]:
+        pages = re.findall(r"^- \[([^]]+)\]\(([^)#]+)\)", section, re.MULTILINE)
+        config.nav.append({section.partition("\n")[0]: [{title: path} for title, path in pages]})
+    config.mdx_configs["toc"]["slugify"] = lambda title, _: re.sub(r"[^\w -]", "", title).lower().replace(" ", "-")
+
+
+def outside(page: str, target: str) -> Path | None:
+    """Returns the path that a link refers to, if it is outside the manual."""
+    path = (DOCS / page).parent.joinpath(target).resolve()
+    return None if path.is_relative_to(DOCS) else path
+
+
+def address(path: Path) -> str:
+    """Returns where the site has a copy of a file. Browsers show a text file instead of downloading it."""
+    return f"source/{path.relative_to(ROOT)}" + ("" if path.suffix == ".svg" else ".txt")
+
+
+def on_files(files: Any, config: Any) -> None:
+    """Adds the stylesheet, and copies of the repository's files that pages link to."""
+    files.append(File.generated(config, "site.css", abs_src_path=str(Path(__file__).with_name("site.css"))))
+    linked = {outside(page.src_uri, target) for page in files.documentation_pages() for target, _ in LINK.findall(page.content_string)}
+    for path in sorted(path for path in linked if path and path.exists()):
+        content = path.read_bytes() if path.is_file() else "\n".join(sorted(os.listdir(path))).encode()
+        files.append(File.generated(config, address(path), content=content))
+
+
+def for_mkdocs(markdown: str) -> str:
+    """Adapts GitHub's Markdown where MkDocs would render it differently."""
+    markdown = TABLE_ROW.sub(lambda row: TABLE_CODE.sub(lambda code: code[0].replace("\\|", "|"), row[0]), markdown)
+    return ITEM_AFTER_PARAGRAPH.sub(r"\1\n", UNMARKED_SESSION.sub("```console", markdown))
+
+
+def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
+    """Points links to those copies, and sets the page's rank in searches."""
+    name: str = page.file.src_uri
+    page.meta["search"] = {"boost": BOOSTS.get(name, BOOSTS.get(name.partition("/")[0], 1.0))}
+
+    def replace(link: re.Match[str]) -> str:
+        path = outside(name, link[1])
+        return link[0] if path is None else f"]({'../' * name.count('/')}{address(path)})"
+
+    return LINK.sub(replace, for_mkdocs(markdown))
