@@ -77,7 +77,8 @@ def dies_once():
 func TestMetricsFollowCalls(t *testing.T) {
 	w := newWorld(t, 1)
 	address := w.addresses[0]
-	w.until("the node to be ready", func() bool { return scrapeOf(t, address).sum(t, "flow_ready") == 1 })
+	// A node that takes long to catch up rejects scrapes meanwhile.
+	w.until("the node to be ready", func() bool { return w.nodes[0].behind() == nil && scrapeOf(t, address).sum(t, "flow_ready") == 1 })
 	w.create(&messages.Object{Name: "p", Kind: messages.Kind_KIND_PROCESSOR,
 		Spec: &messages.Object_Processor{Processor: &messages.Processor{Gitrepo: repository(t, counted), Module: "module", Concurrency: 1}}})
 	w.create(&messages.Object{Name: "q", Kind: messages.Kind_KIND_QUEUE, Spec: &messages.Object_Queue{Queue: &messages.Queue{}}})

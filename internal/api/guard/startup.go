@@ -38,7 +38,9 @@ func (g *Guard) undecided(p *policy, c *caller) error {
 // awaitPolicy returns the current policy. During startupWait, it first waits while the node is behind.
 func (g *Guard) awaitPolicy(ctx context.Context) *policy {
 	p := g.now()
-	if !p.behind || g.config.Joined != nil && !g.config.Joined() {
+	// A node that bootstraps a network has it in its model before it records that it has joined.
+	searching := !p.founded && g.config.Joined != nil && !g.config.Joined()
+	if !p.behind || searching {
 		return p
 	}
 	ctx, cancel := context.WithDeadline(ctx, g.started.Add(startupWait))

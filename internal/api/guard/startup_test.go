@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -12,19 +13,21 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
-// replayingModel is the replica of a node that is behind. It is still empty.
+// replayingModel is the replica of a node that is behind. It is empty unless state is set.
 type replayingModel struct {
+	state   *kv.Map
 	mu      sync.Mutex
 	changed chan struct{}
 	settled bool
 }
 
 func (m *replayingModel) View(_ context.Context, read func(kv.View, uint64) error) error {
-	return read(kv.NewMap(), 0)
+	return read(cmp.Or(m.state, kv.NewMap()), 0)
 }
 
 func (m *replayingModel) Changed() <-chan struct{} {
@@ -114,6 +117,27 @@ func TestRequestWaitsUntilTheNodeHasCaughtUp(t *testing.T) {
 			t.Errorf("%d %s after %v", got.Code, got.Body, time.Since(began))
 		}
 	})
+}
+
+func TestRequestWaitsWhileTheNodeBootstrapsANetwork(t *testing.T) {
+	state := kv.NewMap()
+	command, err := messages.NewCommand(&messages.Found{NetworkId: "net", Name: "net", Partitions: 1, Founder: &messages.NodeInfo{Id: "a", Name: "a", Boot: 1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result, err := (model.Machine{Supports: messages.FeatureLevel}).Apply(state, 1, 1, command); err != nil || result.Reply.GetError() != nil {
+		t.Fatal(result.Reply, err)
+	}
+	for _, path := range []string{"/metrics", messagesconnect.ObjectsListProcedure} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &replayingModel{state: state, changed: make(chan struct{})}
+			g, began := New(Config{Model: m, Behind: m.behind, Joined: func() bool { return false }}), time.Now()
+			time.AfterFunc(startupWait/2, m.settle)
+			if got := serve(g, path, ""); got.Code != http.StatusOK || time.Since(began) != startupWait/2 {
+				t.Errorf("%s: %d %s after %v", path, got.Code, got.Body, time.Since(began))
+			}
+		})
+	}
 }
 
 func TestNodeWithoutANetworkOrASecretShowsOnlyItsStatus(t *testing.T) {
