@@ -50,7 +50,7 @@ func TestGPUsOnWorkerNodes(t *testing.T) {
 		}
 	}
 	logs("node_ready")
-	node := f.join(1, "--resource", "gpu=1", "--stop-grace", "3s")[0]
+	node := f.join(1, "--resource", "gpu=1", "--stop-grace", "15s")[0]
 	f.cli("add", "processor", "-n", "plain", "-g", repository, "-m", "model")
 	f.cli("add", "processor", "-n", "a", "-g", repository, "-m", "model", "--resource", "gpu=1", spread(1))
 	f.gives(f.socket("plain", "devices"), "", `["",null]`)

@@ -1,4 +1,5 @@
 import { spawn, execFileSync, type ChildProcess } from "node:child_process";
+import { createSocket } from "node:dgram";
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -282,13 +283,21 @@ export async function until(what: string, holds: () => Promise<boolean>, limit =
   throw new Error(`timed out after ${limit / 1000} s waiting until ${what}`);
 }
 
-/** freePort returns the first of three consecutive free ports. */
+/** freePort reserves three consecutive free ports, and returns the first. It shares its locks with internal/testports. */
 export async function freePort(): Promise<number> {
   for (;;) {
-    const port = 20_000 + Math.floor(Math.random() * 10_000);
-    if ((await Promise.all([port, port + 1, port + 2].map(isFree))).every(Boolean)) return port;
+    const port = 10_000 + 3 * Math.floor(Math.random() * 7000);
+    if ((await lock(port)) && (await Promise.all([port, port + 1, port + 2].map(isFree))).every(Boolean)) return port;
   }
 }
+
+/** lock binds a UDP port until this process exits, and reports whether it could. */
+const lock = (port: number): Promise<boolean> =>
+  new Promise((resolveLocked) => {
+    const socket = createSocket("udp4").unref();
+    socket.once("error", () => socket.close(() => resolveLocked(false)));
+    socket.bind(port, "127.0.0.1", () => resolveLocked(true));
+  });
 
 const isFree = (port: number): Promise<boolean> =>
   new Promise((resolveFree) => {
