@@ -6699,9 +6699,9 @@ type NamedSchedule struct {
 	Origin        int64                  `protobuf:"varint,9,opt,name=origin,proto3" json:"origin,omitempty"`      // when its times were set; an interval counts from here
 	Since         int64                  `protobuf:"varint,10,opt,name=since,proto3" json:"since,omitempty"`       // when its times were set, or it was resumed
 	Revision      uint64                 `protobuf:"varint,11,opt,name=revision,proto3" json:"revision,omitempty"` // changes with since
-	Next          int64                  `protobuf:"varint,12,opt,name=next,proto3" json:"next,omitempty"`         // the next tick; 0: the leader has not planned it yet
-	Last          int64                  `protobuf:"varint,13,opt,name=last,proto3" json:"last,omitempty"`         // the last tick; 0: none
-	Fired         int64                  `protobuf:"varint,14,opt,name=fired,proto3" json:"fired,omitempty"`       // the last tick that created a call; 0: none
+	Next          int64                  `protobuf:"varint,12,opt,name=next,proto3" json:"next,omitempty"`         // the next tick, or 0 if the leader has not planned it yet
+	Last          int64                  `protobuf:"varint,13,opt,name=last,proto3" json:"last,omitempty"`         // the last tick, or 0 if there was none
+	Fired         int64                  `protobuf:"varint,14,opt,name=fired,proto3" json:"fired,omitempty"`       // the last tick that created a call, or 0 if none did
 	Calls         uint64                 `protobuf:"varint,15,opt,name=calls,proto3" json:"calls,omitempty"`
 	Skipped       uint64                 `protobuf:"varint,16,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	Reason        string                 `protobuf:"bytes,17,opt,name=reason,proto3" json:"reason,omitempty"` // why the last tick created no call
@@ -7135,7 +7135,7 @@ type NamedTick struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Revision      uint64                 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"` // this and due are what the leader read
 	Due           int64                  `protobuf:"varint,4,opt,name=due,proto3" json:"due,omitempty"`
-	Nominal       int64                  `protobuf:"varint,5,opt,name=nominal,proto3" json:"nominal,omitempty"` // the tick's time; 0: only next changes
+	Nominal       int64                  `protobuf:"varint,5,opt,name=nominal,proto3" json:"nominal,omitempty"` // the tick's time, or 0 to change only next
 	Next          int64                  `protobuf:"varint,6,opt,name=next,proto3" json:"next,omitempty"`
 	Missed        uint64                 `protobuf:"varint,7,opt,name=missed,proto3" json:"missed,omitempty"` // overdue ticks before this one
 	Misfit        string                 `protobuf:"bytes,8,opt,name=misfit,proto3" json:"misfit,omitempty"`  // why the tick must create no call

@@ -49,7 +49,7 @@ func TestOneBrokenLinkDoesNotDeposeLeader(t *testing.T) {
 		}
 		n.part("a", "b")
 		if b.group.StandEarly("a") {
-			t.Error("b stands for election though c hears the leader")
+			t.Error("b started an election although c receives heartbeats from the leader")
 		}
 		if !a.group.IsLeader() || b.group.Term() != term || c.group.Term() != term {
 			t.Errorf("the term is %d, and was %d", b.group.Term(), term)

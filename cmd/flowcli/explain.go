@@ -90,3 +90,22 @@ func explanationText(say wording, why *messages.Explanation) string {
 func explanationDocument(why *messages.Explanation) document.Object {
 	return slices.DeleteFunc(messageDocument(why.ProtoReflect()), func(m document.Member) bool { return m.Name == "summary" }) // text includes it
 }
+
+// explainObject returns a command's handler, which fetches the named object and passes it to explain.
+func (c *cli) explainObject(kind messages.Kind, explain func(*messages.Object) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		name, err := named(cmd, args)
+		if err != nil {
+			return err
+		}
+		net, err := c.connectToLook()
+		if err != nil {
+			return err
+		}
+		found, err := net.Get(cmd.Context(), kind, name)
+		if err != nil {
+			return err
+		}
+		return explain(found.Object)
+	}
+}

@@ -49,21 +49,7 @@ for how long. If the sink is not accepting them, the output also shows why.`,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_SINK),
 	}
 	nameFlags(cmd, "sink")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		name, err := named(cmd, args)
-		if err != nil {
-			return err
-		}
-		net, err := c.connectToLook()
-		if err != nil {
-			return err
-		}
-		found, err := net.Get(cmd.Context(), messages.Kind_KIND_SINK, name)
-		if err != nil {
-			return err
-		}
-		return c.explainSink(found.Object)
-	}
+	cmd.RunE = c.explainObject(messages.Kind_KIND_SINK, c.explainSink)
 	return cmd
 }
 

@@ -91,21 +91,7 @@ messages it has yet to read.`,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_SOURCE),
 	}
 	nameFlags(cmd, "source")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		name, err := named(cmd, args)
-		if err != nil {
-			return err
-		}
-		net, err := c.connectToLook()
-		if err != nil {
-			return err
-		}
-		found, err := net.Get(cmd.Context(), messages.Kind_KIND_SOURCE, name)
-		if err != nil {
-			return err
-		}
-		return c.explainSource(found.Object)
-	}
+	cmd.RunE = c.explainObject(messages.Kind_KIND_SOURCE, c.explainSource)
 	return cmd
 }
 

@@ -47,7 +47,7 @@ test("an OAuth 2 connection is tested, corrected and tested again", async (t) =>
   await visitor.done(page);
 });
 
-test("a test adds a missing socket, and says why a connection does not start", async () => {
+test("a test adds a missing socket, and shows why a connection does not start", async () => {
   await network.call("Objects/Create", { object: { kind: "KIND_PROCESSOR", name: "bare", processor: { gitrepo: "builtin:sql" } } });
   const page = await visitor.visit(`${network.url}/ui/connections`);
   await page.getByRole("row", { name: /bare/ }).getByRole("button", { name: "Test" }).click();
