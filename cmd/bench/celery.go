@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	celeryCode    = "sim/chaos/testdata/celery"
+	celeryCode    = "sim/features/testdata/celery"
 	celeryWorkers = "4"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestClient runs the client's tests against fake nodes. sim/chaos tests it against real ones.
+// TestClient runs the client's tests against fake nodes. sim/features tests it against real ones.
 func TestClient(t *testing.T) {
 	node, err := exec.LookPath("node")
 	if err != nil {

@@ -3,15 +3,10 @@
 package chaos
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 const (
@@ -20,109 +15,6 @@ const (
 	addTwo      = "pyfi.processors.sample.add_two"
 	typeOf      = "pyfi.processors.sample.type_of"
 )
-
-// bin is where make build puts the binaries.
-func bin(t testing.TB) string {
-	t.Helper()
-	dir, err := filepath.Abs("../../bin")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(dir, "node")); err != nil {
-		t.Fatalf("%v; run make build first", err)
-	}
-	return dir
-}
-
-// started gives a running network of n nodes and the address of an example repository.
-func started(t testing.TB, n int, flags ...string) (*Network, string) {
-	t.Helper()
-	return startedFrom(t, bin(t), n, flags...)
-}
-
-func startedFrom(t testing.TB, bin string, n int, flags ...string) (*Network, string) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), soon)
-	defer cancel()
-	dir := t.TempDir()
-	repository, err := MakeRepository(ctx, "../../examples/processors", filepath.Join(dir, "repository"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	w, err := New(bin, dir, n, flags...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	serves(ctx, t, w)
-	return w, repository
-}
-
-// serves starts a network for the length of a test, and waits until it serves.
-func serves(ctx context.Context, t testing.TB, w *Network) {
-	t.Helper()
-	t.Cleanup(func() {
-		w.Close()
-		if t.Failed() {
-			showLogs(t, w)
-		}
-	})
-	if err := w.Start(); err != nil {
-		t.Fatal(err)
-	}
-	if err := w.WaitReady(ctx, tolerated(len(w.Nodes))); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// tolerated is how many losses a healthy network of n nodes survives: three
-// voters in each partition from three nodes on.
-func tolerated(n int) int {
-	if n >= 3 {
-		return 1
-	}
-	return 0
-}
-
-func showLogs(t testing.TB, w *Network) {
-	for _, n := range w.Nodes {
-		log, _ := os.ReadFile(n.LogFile())
-		lines := strings.Split(string(log), "\n")
-		t.Logf("last of %s:\n%s", n.LogFile(), strings.Join(lines[max(0, len(lines)-40):], "\n"))
-	}
-}
-
-// unavailable is flowcli's exit code if the network cannot serve a request.
-const unavailable = 5
-
-func isRead(command string) bool {
-	return slices.Contains([]string{"ls", "show", "explain", "logs", "sql"}, command)
-}
-
-// cli runs flowcli, which must succeed, and gives what it wrote to stdout.
-func cli(t testing.TB, w *Network, address, stdin string, args ...string) string {
-	t.Helper()
-	out := try(t, w, address, stdin, args...)
-	// A read fails after 2 s without a leader, and an election can take longer on a busy machine.
-	for limit := time.Now().Add(soon); out.Code == unavailable && slices.ContainsFunc(args, isRead) && time.Now().Before(limit); {
-		t.Logf("repeating flowcli %s: %s", strings.Join(args, " "), out.Stderr)
-		out = try(t, w, address, stdin, args...)
-	}
-	if out.Code != 0 {
-		t.Fatalf("flowcli %s: exit code %d\n%s%s", strings.Join(args, " "), out.Code, out.Stdout, out.Stderr)
-	}
-	return out.Stdout
-}
-
-func try(t testing.TB, w *Network, address, stdin string, args ...string) Output {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), soon)
-	defer cancel()
-	out, err := w.CLI(ctx, address, strings.NewReader(stdin), args...)
-	if err != nil {
-		t.Fatalf("flowcli %s: %v\n%s%s", strings.Join(args, " "), err, out.Stdout, out.Stderr)
-	}
-	return out
-}
 
 // quickstart types the commands of 'Creating Your First Flow'.
 func quickstart(t testing.TB, w *Network, repository string) {

@@ -211,26 +211,6 @@ func pages(ctx context.Context, t *testing.T, c *client.Client, pid int, total i
 	}
 }
 
-// resident is a process's memory in bytes.
-func resident(t *testing.T, pid int) int64 {
-	t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(status)) {
-		if rest, ok := strings.CutPrefix(line, "VmRSS:"); ok {
-			kib, err := strconv.ParseInt(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(rest), "kB")), 10, 64)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return kib << 10
-		}
-	}
-	t.Fatalf("process %d: no VmRSS", pid)
-	return 0
-}
-
 // cpuUsed returns the CPU time that a process has used.
 func cpuUsed(t *testing.T, pid int) time.Duration {
 	t.Helper()

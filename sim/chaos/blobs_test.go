@@ -137,13 +137,6 @@ func (l *lab) download(handle string) []byte {
 	return data
 }
 
-func (l *lab) must(err error) {
-	l.t.Helper()
-	if err != nil {
-		l.t.Fatal(err)
-	}
-}
-
 func TestBlobsSurviveKillsPowerLossReplacementAndRestore(t *testing.T) {
 	drill(t)
 	l := newLab(t, 3)
@@ -198,8 +191,7 @@ func TestBlobsSurviveKillsPowerLossReplacementAndRestore(t *testing.T) {
 	backup := filepath.Join(t.TempDir(), "backup")
 	l.cli("backup", backup)
 	l.w.Close()
-	(&shop{storm: &storm{lab: l}}).restore(backup)
-	ledger.check(l)
+	ledger.check(fromShared(l.shared().Restore(backup)))
 }
 
 func TestSpaceOfBlobsReturnsAfterRetention(t *testing.T) {

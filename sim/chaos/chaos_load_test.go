@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strconv"
 	"sync"
 	"time"
 
@@ -248,31 +247,4 @@ func (l *load) figures() string {
 	defer l.mu.Unlock()
 	return fmt.Sprintf("clients: %d calls accepted, %d waited for, the slowest accepted after %s; errors while faults lasted: %v; after: %d",
 		len(l.accepted), len(l.told), l.slowest.Round(time.Millisecond), l.refused, len(l.wrong))
-}
-
-// submit sends n calls, in a batch if they are many, under one key.
-func submit(ctx context.Context, c *client.Client, socket, key string, n int) ([]messages.CallID, error) {
-	if n > 1 {
-		data := make([]string, n)
-		for i := range data {
-			data[i] = strconv.Itoa(i)
-		}
-		b, err := c.SubmitBatch(ctx, &messages.SubmitBatchRequest{Socket: socket, Data: data, Id: key})
-		if err != nil {
-			return nil, err
-		}
-		first, err := messages.ParseCallID(b.GetFirst())
-		ids := make([]messages.CallID, n)
-		for i := range ids {
-			ids[i] = first.At(i)
-		}
-		return ids, err
-	}
-	data := "1"
-	call, err := c.Submit(ctx, &messages.RunRequest{Socket: socket, Data: &data, Id: key})
-	if err != nil {
-		return nil, err
-	}
-	id, err := messages.ParseCallID(call.GetId())
-	return []messages.CallID{id}, err
 }

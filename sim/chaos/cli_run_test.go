@@ -32,9 +32,9 @@ func TestRunningTasks(t *testing.T) {
 		t.Errorf("the key with other content: exit code %d, %s", out.Code, out.Stderr)
 	}
 
-	(&lab{t: t}).commit(repository, "held.py", waitsForFile)
+	(&lab{t: t}).commit(repository, "held.py", WaitsForFile)
 	cli(t, w, address, "", "spawn", "-g", repository, "-m", "held")
-	held := newLatch(t, w)
+	held := NewLatch(t, w)
 	run := []string{"run", "held.until", held.path, "--id", "slow"}
 	slow := promptly(t, 2*time.Second, func() (out Output) {
 		eventually(t, "the call to be accepted within the timeout", func() bool {
@@ -46,7 +46,7 @@ func TestRunningTasks(t *testing.T) {
 	if slow.Code != 6 || slow.Stdout != "" {
 		t.Errorf("--timeout: exit code %d, %s%s", slow.Code, slow.Stdout, slow.Stderr)
 	}
-	held.open()
+	held.Open()
 	if got := cli(t, w, address, "", run...); got != "1\n" {
 		t.Errorf("the same key returned %q after the timeout, want one start", got)
 	}
@@ -109,7 +109,7 @@ func wholeProcess(t *testing.T, w *Network) {
 // machine, and goes on when the one that it asked is killed.
 func TestCLIGoesOnToTheNextNode(t *testing.T) {
 	w, repository := started(t, 3, "--cpus", "1")
-	(&lab{t: t}).commit(repository, "held.py", waitsForFile)
+	(&lab{t: t}).commit(repository, "held.py", WaitsForFile)
 	for _, module := range []string{sample, "held"} {
 		cli(t, w, w.Nodes[0].Address(), "", "spawn", "-g", repository, "-m", module, "-c", "3")
 	}
@@ -125,17 +125,17 @@ func TestCLIGoesOnToTheNextNode(t *testing.T) {
 		cmd.Env = append(os.Environ(), "FLOW_API=", "XDG_RUNTIME_DIR="+runtime)
 		return cmd
 	}
-	held := newLatch(t, w)
+	held := NewLatch(t, w)
 	cmd := flowcli("--debug", "run", "held.until", held.path)
 	var stdout, stderr strings.Builder
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	held.awaitStart()
+	held.AwaitStart()
 	asked := nodeAsked(t, w, cmd.Process.Pid)
 	asked.Kill()
-	held.open()
+	held.Open()
 	// The function starts again if it ran on that node.
 	if err := cmd.Wait(); err != nil || !regexp.MustCompile(`^[1-9]\n$`).MatchString(stdout.String()) {
 		t.Errorf("after the end of %s: %v, %q\n%s", asked.Name, err, stdout.String(), stderr.String())

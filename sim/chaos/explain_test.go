@@ -40,22 +40,6 @@ func (l *lab) setUp(name, begin string) string {
 	return repository
 }
 
-// expendable is the node of two that has no vote: the other goes on alone.
-func (l *lab) expendable() *Node {
-	l.t.Helper()
-	info, err := l.c.Network(l.t.Context())
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	for _, n := range l.w.Nodes {
-		if !slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return slices.Contains(g.Voters, n.Name) }) {
-			return n
-		}
-	}
-	l.t.Fatalf("each node has a vote: %v", info.Groups)
-	return nil
-}
-
 // TestExplainNamesTheTrueCause: each cause is brought about on one node (of a
 // second one only the death matters), and each call names its own; those of TestListenAndExplain aside.
 func TestExplainNamesTheTrueCause(t *testing.T) {

@@ -53,20 +53,6 @@ func (l *lab) follow(id string, node *Node) *follower {
 	return f
 }
 
-// code gives a repository that holds one file.
-func (l *lab) code(name, text string) string {
-	l.t.Helper()
-	dir := l.t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-		l.t.Fatal(err)
-	}
-	repository, err := MakeRepository(l.t.Context(), dir, filepath.Join(l.t.TempDir(), "repository"))
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	return repository
-}
-
 // TestRunningCallIsFollowed: on each node a follower sees at once what a call
 // prints, on whichever node it runs, over its attempts, until it ends.
 func TestRunningCallIsFollowed(t *testing.T) {

@@ -6,38 +6,9 @@ import (
 	"context"
 	"testing"
 	"time"
-
-	"github.com/elasticcode/flow/client"
 )
 
 const callersInTests = 64
-
-// leaderOf gives the node that leads most partitions.
-func leaderOf(t testing.TB, w *Network) *Node {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), soon)
-	defer cancel()
-	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	leads := map[string]int{}
-	info, err := c.Network(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, g := range info.GetGroups() {
-		leads[g.GetLeader()]++
-	}
-	best := w.Nodes[0]
-	for _, n := range w.Nodes {
-		if leads[n.Name] > leads[best.Name] {
-			best = n
-		}
-	}
-	return best
-}
 
 // TestKillsLoseNothing kills one node after the other, leaders included, under
 // 64 callers, and at the end all three at once.

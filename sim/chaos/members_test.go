@@ -33,15 +33,6 @@ func driven(t *testing.T, w *Network, callers int) (*Ledger, func()) {
 	return ledger, end
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), soon)
-	defer cancel()
-	if err := Until(ctx, what, holds); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // awaitReady waits until all nodes that run are ready.
 func awaitReady(t *testing.T, w *Network, losses int) {
 	t.Helper()
@@ -49,15 +40,6 @@ func awaitReady(t *testing.T, w *Network, losses int) {
 	defer cancel()
 	if err := w.WaitReady(ctx, losses); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func start(t *testing.T, nodes ...*Node) {
-	t.Helper()
-	for _, n := range nodes {
-		if err := n.Start(); err != nil {
-			t.Fatal(err)
-		}
 	}
 }
 

@@ -85,10 +85,3 @@ func (l *lab) approve(id string, data *string) {
 	_, err := l.c.Answer(l.t.Context(), &messages.AnswerRequest{Id: id, Event: "approved", Data: data})
 	l.must(err)
 }
-
-func (l *lab) wantText(what, got, want string) {
-	l.t.Helper()
-	if got != want {
-		l.t.Errorf("%s: got %s, want %s", what, got, want)
-	}
-}

@@ -9,7 +9,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -209,22 +208,4 @@ func decoded(t *testing.T, text []byte) (object map[string]any) {
 	d.UseNumber()
 	succeeds(t, d.Decode(&object))
 	return object
-}
-
-// lastRelease returns the directory with the last release's node binary: OLD_BIN, or a build of its
-// commit.
-func lastRelease(t *testing.T) string {
-	if dir := os.Getenv("OLD_BIN"); dir != "" {
-		return dir
-	}
-	text, err := os.ReadFile(filepath.Join(releases, "LATEST"))
-	succeeds(t, err)
-	name, dir := strings.TrimSpace(string(text)), t.TempDir()
-	if exec.Command("git", "cat-file", "-e", name+"^{commit}").Run() != nil {
-		t.Skipf("SKIPPED: this clone does not have the release %s", name)
-	}
-	execute(t, "../..", "git", "archive", "-o", filepath.Join(dir, "source.tar"), name)
-	execute(t, dir, "tar", "-xf", "source.tar")
-	execute(t, dir, "go", "build", "-ldflags", "-s -w -X github.com/elasticcode/flow/messages.Version="+name, "-o", "bin/", "./cmd/node", "./cmd/flowcli")
-	return filepath.Join(dir, "bin")
 }

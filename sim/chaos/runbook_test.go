@@ -84,13 +84,6 @@ func execute(t *testing.T, dir, program string, args ...string) {
 	}
 }
 
-func succeeds(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func hasWords(t *testing.T, text, words string) {
 	t.Helper()
 	if !strings.Contains(text, words) {

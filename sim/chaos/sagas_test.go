@@ -9,7 +9,6 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/audit"
 	"github.com/elasticcode/flow/sim/standin"
@@ -150,7 +148,7 @@ func TestSagasAndActorsSurviveKillsAndDeployments(t *testing.T) {
 	s.checkSagas(records, rounds)
 	s.checkHistories(records)
 
-	saved.restore(backup)
+	saved.lab = fromShared(saved.shared().Restore(backup))
 	saved.checkSagas(saved.finish(), rounds/2)
 }
 
@@ -243,26 +241,6 @@ func (s *shop) acknowledged() *shop {
 	s.opsMu.Lock()
 	defer s.opsMu.Unlock()
 	return &shop{storm: &storm{lab: &lab{t: s.t, w: s.w}}, sagas: slices.Clone(s.sagas), ops: maps.Clone(s.ops)}
-}
-
-// restore replaces the shop's network with one node that is restored from a backup.
-func (s *shop) restore(backup string) {
-	w, err := New(s.w.Bin, s.t.TempDir(), 1, "--cpus", "6")
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	if out, err := exec.Command(filepath.Join(w.Bin, "node"), "restore", backup, "--data", w.Nodes[0].Data).CombinedOutput(); err != nil {
-		s.t.Fatalf("restore: %v\n%s", err, out)
-	}
-	ctx, cancel := context.WithTimeout(s.t.Context(), soon)
-	defer cancel()
-	serves(ctx, s.t, w)
-	if s.c, err = client.New(client.Options{Addresses: w.Addresses(), Patience: soon}); err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(s.c.Close)
-	s.w = w
-	s.cli("network", "resume")
 }
 
 // finish approves all sagas, waits for all calls and checks the accounts. It then stops the nodes

@@ -3,7 +3,6 @@
 package chaos
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -81,31 +80,8 @@ func (l *lab) ticks(socket string) (calls []*messages.CallInfo) {
 // the node again.
 func (l *lab) killLeader(group uint32) outage {
 	l.t.Helper()
-	victim := l.node(l.leader(group))
-	o := outage{from: time.Now().UnixMicro()}
-	victim.Kill()
-	l.until("another leader", soon, func() bool { return l.leader(group) != victim.Name })
-	o.to = time.Now().UnixMicro()
-	if err := victim.Start(); err != nil {
-		l.t.Fatal(err)
-	}
-	ready(l)
-	return o
-}
-
-// leader waits until a group has a leader, and returns its name.
-func (l *lab) leader(group uint32) (name string) {
-	l.t.Helper()
-	l.until(fmt.Sprint("a leader of group ", group), soon, func() bool {
-		info, _ := l.c.Network(l.t.Context()) // a node may be down
-		for _, g := range info.GetGroups() {
-			if g.GetGroup() == group {
-				name = g.GetLeader()
-			}
-		}
-		return name != ""
-	})
-	return name
+	killed, replaced := l.shared().KillLeader(group)
+	return outage{from: killed.UnixMicro(), to: replaced.UnixMicro()}
 }
 
 func (o outage) covers(nominal int64) bool {

@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -48,21 +47,21 @@ func TestConcurrencyIsTheNumberOfSlots(t *testing.T) {
 	cpus := map[string]int{"five": 5, "four": 4}
 	w, repository := startedOn(t, cpus, "five", "four")
 	l := labOn(t, w, repository)
-	l.commit(repository, "held.py", waitsForFile)
+	l.commit(repository, "held.py", WaitsForFile)
 	l.cli("add", "processor", "-n", "p", "-g", repository, "-m", "held", "--concurrency", "7")
 	on := l.slots("p", 7, cpus)
 	if on["five"] < 3 || on["four"] < 3 {
 		t.Errorf("7 slots are placed %v, want 4 and 3", on)
 	}
-	socket, calls := l.socket("p", "until"), map[string]latch{}
+	socket, calls := l.socket("p", "until"), map[string]Latch{}
 	for range 7 {
-		held := newLatch(t, w)
-		calls[l.submit(socket, held.argument())] = held
-		held.awaitStart()
+		held := NewLatch(t, w)
+		calls[l.submit(socket, held.Argument())] = held
+		held.AwaitStart()
 	}
 	l.cli("update", "processor", "-n", "p", "--concurrency", "5")
 	for id, held := range calls {
-		held.open()
+		held.Open()
 		if call := l.ended(id, "finished"); call.GetResult() != "1" {
 			t.Errorf("call %s started %s times: %v", id, call.GetResult(), call.GetEvents())
 		}
@@ -167,43 +166,13 @@ func (l *lab) slotsMove(dead string, slots map[string]int) {
 }
 
 // version is a module whose answers tell which commit it is of.
-const version = waitsForFile + `
+const version = WaitsForFile + `
 def which(seconds=0, path=None):
     time.sleep(seconds)
     if path and until(path) > 1:
         raise RuntimeError("the call started again")
     return %d
 `
-
-// commit writes a file into a repository, and commits it.
-func (l *lab) commit(repository, name, text string) {
-	l.t.Helper()
-	dir := strings.TrimPrefix(repository, "file://")
-	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
-		l.t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
-		l.t.Fatal(err)
-	}
-	for _, args := range [][]string{{"add", "-A"}, {"-c", "user.name=example", "-c", "user.email=example@example.invalid", "commit", "-q", "-m", "next"}} {
-		cmd := exec.CommandContext(l.t.Context(), "git", args...)
-		cmd.Dir = dir
-		if out, err := cmd.CombinedOutput(); err != nil {
-			l.t.Fatalf("git %v: %v\n%s", args, err, out)
-		}
-	}
-}
-
-// pids gives the workers of a processor.
-func (l *lab) pids(processor string) (all []int32) {
-	l.t.Helper()
-	for _, workers := range l.workers(processor) {
-		for _, w := range workers {
-			all = append(all, w.GetProcess())
-		}
-	}
-	return all
-}
 
 // TestProcessorsAreStoppedPausedAndUpdated under calls that run and wait.
 func TestProcessorsAreStoppedPausedAndUpdated(t *testing.T) {
@@ -213,10 +182,10 @@ func TestProcessorsAreStoppedPausedAndUpdated(t *testing.T) {
 	l.cli("add", "processor", "-n", "v", "-g", l.repository, "-m", "version", "--concurrency", "2")
 	which := l.socket("v", "which")
 	l.gives(which, "", "1")
-	begin := func(l *lab) (id string, held latch) {
-		held = newLatch(l.t, l.w)
-		id = l.submit(which, `{"path": `+held.argument()+`}`)
-		held.awaitStart()
+	begin := func(l *lab) (id string, held Latch) {
+		held = NewLatch(l.t, l.w)
+		id = l.submit(which, `{"path": `+held.Argument()+`}`)
+		held.AwaitStart()
 		return id, held
 	}
 
@@ -225,7 +194,7 @@ func TestProcessorsAreStoppedPausedAndUpdated(t *testing.T) {
 			l := l.in(t)
 			running, held := begin(l)
 			l.cli("proc", hold.action, "v")
-			held.open()
+			held.Open()
 			l.processorIs("v", hold.status)
 			waiting := l.submit(which, "0")
 			l.ended(running, "finished")
@@ -245,7 +214,7 @@ func TestProcessorsAreStoppedPausedAndUpdated(t *testing.T) {
 		module(2)
 		l.gives(which, "", "1") // nobody has said so yet
 		l.cli("proc", "restart", "v")
-		held.open()
+		held.Open()
 		l.updated("v")
 		l.gives(which, "", "2")
 		if call := l.ended(old, "finished"); call.GetResult() != "1" {

@@ -9,9 +9,6 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
-
-	"github.com/elasticcode/flow/client"
-	"github.com/elasticcode/flow/messages"
 )
 
 // startedAlone starts n nodes at once that are told nothing, and gives how long
@@ -89,21 +86,4 @@ func TestNodesStartedAtOnceFormOneNetwork(t *testing.T) {
 	if !testing.Short() && best > 2500*time.Millisecond {
 		t.Errorf("at best it took %s", best)
 	}
-}
-
-// networkOf is the network as one node sees it.
-func networkOf(t *testing.T, node *Node) *messages.NetworkInfo {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), soon)
-	defer cancel()
-	c, err := client.New(client.Options{Addresses: []string{node.Address()}, Patience: soon})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	info, err := c.Network(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return info
 }

@@ -13,11 +13,11 @@ import (
 // leaves to others; --stop-grace is how long a running call may go on.
 func TestANodeThatStopsSaysWhatItDoes(t *testing.T) {
 	l := newLab(t, 1, "--stop-grace", "700ms")
-	l.commit(l.repository, "held.py", waitsForFile)
+	l.commit(l.repository, "held.py", WaitsForFile)
 	l.cli("spawn", "-g", l.repository, "-m", "held")
-	held := newLatch(t, l.w) // it never opens, so only the grace period can end the call
-	l.submit("held.until", held.argument())
-	held.awaitStart()
+	held := NewLatch(t, l.w) // it never opens, so only the grace period can end the call
+	l.submit("held.until", held.Argument())
+	held.AwaitStart()
 	n := l.w.Nodes[0]
 	begin := time.Now()
 	if err := n.Stop(); err != nil {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -218,21 +217,7 @@ func (s *storm) kill(ctx context.Context, fed <-chan struct{}) (nodes, workers i
 	}
 }
 
-func (s *storm) killWorker() int {
-	var pids []int
-	for _, o := range s.list(messages.Kind_KIND_WORKER, "") {
-		if pid := int(o.GetWorker().GetProcess()); pid > 1 && len(Alive(pid)) == 1 {
-			pids = append(pids, pid)
-		}
-	}
-	if len(pids) == 0 {
-		return 0
-	}
-	if syscall.Kill(pids[s.random.IntN(len(pids))], syscall.SIGKILL) != nil {
-		return 0
-	}
-	return 1
-}
+func (s *storm) killWorker() int { return s.shared().KillWorker(s.random) }
 
 // counts gives how many calls there are in all, and how many have not ended.
 func (s *storm) counts(ctx context.Context) (all, left int64) {

@@ -21,15 +21,6 @@ func (l *lab) updated(name string) {
 	})
 }
 
-func (l *lab) get(kind messages.Kind, name string) *messages.Object {
-	l.t.Helper()
-	r, err := l.c.Get(l.t.Context(), kind, name)
-	if err != nil {
-		l.t.Fatalf("get %s: %v", name, err)
-	}
-	return r.GetObject()
-}
-
 func (l *lab) gate(socket string) *messages.Gate {
 	l.t.Helper()
 	r, err := l.c.Get(l.t.Context(), messages.Kind_KIND_SOCKET, socket)

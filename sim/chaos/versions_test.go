@@ -105,20 +105,6 @@ func (l *lab) noReplicaDiverged() {
 // divergence matches what either version logs when the digests of replicas differ.
 var divergence = regexp.MustCompile(`.*(diverged|another state than the others).*`)
 
-// level is the lowest feature level that the network or one of its groups is at.
-func (l *lab) level() uint32 {
-	l.t.Helper()
-	info, err := l.c.Network(l.t.Context())
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	level := info.FeatureLevel
-	for _, g := range info.Groups {
-		level = min(level, g.FeatureLevel)
-	}
-	return level
-}
-
 // refusesOlder starts a node of the older version on the data of one that has
 // changed, and on an empty directory: it ends, and says what to do.
 func (l *lab) refusesOlder(n *Node, old string) {

@@ -206,9 +206,9 @@ func (l *lab) hangs(hang, family string) (call *messages.CallInfo, pids []int) {
 	l.t.Helper()
 	for {
 		pids, node := l.family(family)
-		held := newLatch(l.t, l.w)
-		id := l.submit(hang, held.argument())
-		held.awaitStart()
+		held := NewLatch(l.t, l.w)
+		id := l.submit(hang, held.Argument())
+		held.AwaitStart()
 		call := l.call(id)
 		if call.GetNode() == node {
 			return call, pids

@@ -1,0 +1,77 @@
+//go:build e2e
+
+package chaos
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Bin returns the directory in which `make build` puts the binaries.
+func Bin(t testing.TB) string {
+	t.Helper()
+	dir, err := filepath.Abs("../../bin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "node")); err != nil {
+		t.Fatalf("%v; run make build first", err)
+	}
+	return dir
+}
+
+// Installed returns a path in bin/env, where `make test` and `make check` install other programs.
+func Installed(t testing.TB, path string) string {
+	t.Helper()
+	return filepath.Join(Bin(t), "env", path)
+}
+
+// LastRelease returns the directory with the last release's binaries. OLD_BIN overrides it.
+func LastRelease(t testing.TB) string {
+	t.Helper()
+	dir := cmp.Or(os.Getenv("OLD_BIN"), Installed(t, "release/bin"))
+	if _, err := os.Stat(filepath.Join(dir, "node")); err != nil {
+		t.Fatalf("the last release is not built: %v; run make check, or set OLD_BIN", err)
+	}
+	return dir
+}
+
+// unavailable is flowcli's exit code if the network cannot serve a request.
+const unavailable = 5
+
+func isRead(command string) bool {
+	return slices.Contains([]string{"ls", "show", "explain", "logs", "sql"}, command)
+}
+
+// CLI runs flowcli, which must succeed, and returns its standard output.
+func CLI(t testing.TB, w *Network, address, stdin string, args ...string) string {
+	t.Helper()
+	out := TryCLI(t, w, address, stdin, args...)
+	// A read fails after 2 s without a leader, and an election can take longer on a busy machine.
+	for limit := time.Now().Add(Soon); out.Code == unavailable && slices.ContainsFunc(args, isRead) && time.Now().Before(limit); {
+		t.Logf("repeating flowcli %s: %s", strings.Join(args, " "), out.Stderr)
+		out = TryCLI(t, w, address, stdin, args...)
+	}
+	if out.Code != 0 {
+		t.Fatalf("flowcli %s: exit code %d\n%s%s", strings.Join(args, " "), out.Code, out.Stdout, out.Stderr)
+	}
+	return out.Stdout
+}
+
+// TryCLI runs flowcli, and returns its output and exit code.
+func TryCLI(t testing.TB, w *Network, address, stdin string, args ...string) Output {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), Soon)
+	defer cancel()
+	out, err := w.CLI(ctx, address, strings.NewReader(stdin), args...)
+	if err != nil {
+		t.Fatalf("flowcli %s: %v\n%s%s", strings.Join(args, " "), err, out.Stdout, out.Stderr)
+	}
+	return out
+}
