@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	_ "embed"
 	"fmt"
 	"os"
 	"os/exec"
@@ -95,7 +96,7 @@ func (b *builder) usePip(ctx context.Context) error {
 	python := b.needs.Interpreter.Path
 	b.tool = ""
 	if b.quietly(ctx, python, "-c", pipInstallsElsewhere) == nil {
-		b.install = []string{python, "-m", "pip", "--python", b.interpreter(), "install"}
+		b.install = []string{python, "-c", pipLauncher, b.interpreter(), "install"}
 		return nil
 	}
 	if ctx.Err() != nil {
@@ -108,6 +109,11 @@ func (b *builder) usePip(ctx context.Context) error {
 	}
 	return nil
 }
+
+// pipLauncher runs the interpreter's pip in an environment.
+//
+//go:embed python/pip_launcher.py
+var pipLauncher string
 
 // pipInstallsElsewhere succeeds when the interpreter's pip has the option --python.
 const pipInstallsElsewhere = `import pip, sys; sys.exit([int(n) for n in pip.__version__.split(".")[:2]] < [22, 3])`
