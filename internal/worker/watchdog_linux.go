@@ -204,8 +204,13 @@ func reap(pid int, ended chan<- syscall.WaitStatus, none chan<- struct{}) {
 // endDescendants kills until none is left: one that was just forked is found
 // the next time, since whoever loses its parent becomes this process's child.
 func endDescendants(none <-chan struct{}) {
-	for deadline := time.Now().Add(maxEnding); time.Now().Before(deadline); {
-		for _, pid := range descendants(os.Getpid()) {
+	began := time.Now()
+	for time.Since(began) < maxEnding {
+		pids := withChildren(os.Getpid())[1:]
+		if time.Since(began) > scanAfter {
+			pids = descendants(os.Getpid())
+		}
+		for _, pid := range pids {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
 		}
 		select {
@@ -215,6 +220,10 @@ func endDescendants(none <-chan struct{}) {
 		}
 	}
 }
+
+// scanAfter is when the watchdog starts to search all of the machine's processes for descendants.
+// That is slow, but the kernel's lists of children can be missing or incomplete (proc(5)).
+const scanAfter = 50 * time.Millisecond
 
 // maxEnding is how long a kill is repeated; a process that a full disk or a
 // dead mount holds in the kernel cannot be waited for longer.
