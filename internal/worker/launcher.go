@@ -150,7 +150,8 @@ func addSDK(files map[string][]byte, sum io.Writer, source embed.FS, folder stri
 	})
 }
 
-// writeFile writes a file that does not have its content yet: whole or not at all.
+// writeFile writes a file that does not have its content yet. The write need not be atomic, because
+// no worker is running, and the next start repairs an incomplete file.
 func writeFile(path string, text []byte) error {
 	if have, err := os.ReadFile(path); err == nil && string(have) == string(text) {
 		return nil
@@ -158,10 +159,7 @@ func writeFile(path string, text []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".new", text, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return os.WriteFile(path, text, 0o600)
 }
 
 // A mark names one worker on the machine: its directory bears it, and each of
