@@ -275,6 +275,9 @@ func (l *Launcher) runs(env messages.Environment) []string {
 	if env.Language == messages.NodeJS {
 		return []string{filepath.Join(l.runner, "nodejs", "runner.cjs")}
 	}
+	if cache := bytecodeCache(env); cache != "" {
+		return []string{"-u", filepath.Join(l.runner, "bytecode.py"), cache, filepath.Join(l.runner, "runner.py")}
+	}
 	return []string{"-u", filepath.Join(l.runner, "runner.py")}
 }
 
