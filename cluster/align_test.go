@@ -47,6 +47,7 @@ func TestNextStep(t *testing.T) {
 		{"an earlier incarnation goes first", "a1v b2", "a1v b1", "", "remove b1"},
 		{"a leader hands over before it goes", "b1v", "a1v b1v", "", "transfer a1"},
 		{"a follower that lags is nobody's business", "a1v b1", "a1v b1!", "", "rest"},
+		{"an absent follower does not delay a removal", "a1v b1", "a1v c1", "b", "remove c1"},
 	} {
 		absent := map[messages.NodeID]bool{messages.NodeID(c.absent): true}
 		s, waiting := nextStep(replicas(c.due), servers(c.actual), "a", absent)

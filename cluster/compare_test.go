@@ -1,8 +1,12 @@
 package cluster
 
 import (
+	"context"
 	"log/slog"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -41,5 +45,35 @@ func TestTheReplicaThatDiffersIsTold(t *testing.T) {
 				t.Errorf("%s: %s was told that it differs: %v", c.name, id, n.differs)
 			}
 		}
+	}
+}
+
+func TestOnlyTheLeaderComparesAndOnlyOncePerIndex(t *testing.T) {
+	for name, test := range map[string]struct {
+		leader      messages.NodeID
+		own, others uint64 // digests; 0 is unknown
+		requests    int32
+		differs     bool
+	}{
+		"all agree":              {"n0", 5, 5, 2, false},
+		"the leader differs":     {"n0", 6, 5, 2, true},
+		"the others are behind":  {"n0", 5, 0, 2, false},
+		"a follower":             {"n1", 5, 5, 0, false},
+		"without its own digest": {"n0", 0, 5, 0, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := newWorld(t, 3, 0).nodes["n0"]
+			n.w.leader, n.digest = test.leader, test.own
+			var requests atomic.Int32
+			NewCompare(CompareConfig{Self: "n0", Logger: slog.New(slog.DiscardHandler),
+				Groups: func() map[messages.GroupID]Compared { return map[messages.GroupID]Compared{1: compared{n}} },
+				Digest: func(context.Context, messages.NodeID, messages.GroupID, uint64, *uint64) (uint64, bool) {
+					requests.Add(1)
+					return test.others, test.others != 0
+				},
+			}).Run(within(t, 2*comparePause+time.Second))
+			equal(t, name+": requests", requests.Load(), test.requests)
+			equal(t, name+": differs", n.differs, test.differs)
+		})
 	}
 }

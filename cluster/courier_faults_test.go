@@ -181,15 +181,16 @@ func randomText(seed byte, size int) []byte {
 // The messages need several deliveries and several batches, so most failures hit a batch that is
 // partly delivered.
 func TestCourierLosesNothingWhenAnyOneProposalFails(t *testing.T) {
+	filled := newLink(t)
+	filled.send(1, courierBytes/3)
+	filled.send(2, courierBytes/3, randomText(1, 2*messages.ChunkBytes+1), randomText(2, messages.ChunkBytes))
+	filled.send(3, courierBytes/3)
+	filled.send(4, courierBytes/3)
+	filled.send(5, 1, randomText(3, messages.ChunkBytes+1))
 	deliver := func(t *testing.T, fault proposalFault, failAt int) (proposals int) {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLink(t)
-			l.fault, l.failAt = fault, failAt
-			l.send(1, courierBytes/3)
-			l.send(2, courierBytes/3, randomText(1, 2*messages.ChunkBytes+1), randomText(2, messages.ChunkBytes))
-			l.send(3, courierBytes/3)
-			l.send(4, courierBytes/3)
-			l.send(5, 1, randomText(3, messages.ChunkBytes+1))
+			l.from, l.fault, l.failAt = filled.from.Clone(), fault, failAt
 			l.startCourier()
 			l.wantDelivered(1, 2, 3, 4, 5)
 			proposals = l.proposals
@@ -230,7 +231,7 @@ func TestCourierBacksOffDuringAnOutageAndResumes(t *testing.T) {
 		l.down, l.fault = true, requestLost
 		l.send(1, 1)
 		l.startCourier()
-		const outage = time.Hour
+		const outage = 2 * time.Minute
 		<-time.After(outage)
 		l.mu.Lock()
 		if want := int(outage / maxRedeliver); l.proposals < want || l.proposals > want+10 {
@@ -251,6 +252,59 @@ func TestCourierKeepsAMessageWhoseValueIsMissing(t *testing.T) {
 		<-time.After(time.Minute)
 		if left := len(c.pendingTo(receiver)); left != 1 {
 			t.Errorf("%d messages are in the outbox, want 1", left)
+		}
+	})
+}
+
+func TestCourierBatchIsLimitedByCountAndSize(t *testing.T) {
+	for size, want := range map[int]int{1: courierBatch, courierBytes / 2: 3} {
+		l := newLink(t)
+		for range want + 1 {
+			l.send(1, size)
+		}
+		equal(t, "messages", len(NewCourier(sender, l, l, nil).pendingTo(receiver)), want)
+	}
+}
+
+func TestCourierStoresBlobsFirstAndResetsItsBackoff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log logLines
+		var attempts timeline
+		l, blob := newLink(t), messages.Blob{Size: 3}.Reference()
+		send := func(n byte) {
+			l.send(n, 1, []byte("value"))
+			value.Send(l.from, receiver, uint64(n), blob)
+		}
+		c := NewCourier(sender, l, l, log.logger())
+		c.Blobs = func(_ context.Context, _, _ messages.GroupID, refs []messages.Reference) error {
+			equal(t, "blob", refs[0], blob)
+			if attempts.add(""); len(attempts.events)%3 != 0 {
+				return errInjected
+			}
+			return nil
+		}
+		send(1)
+		l.during = func() { send(2) }
+		(&stream{c: c, to: receiver}).run(within(t, time.Minute))
+		equal(t, "attempts", attempts.String(), "0s 20ms 60ms 60ms 80ms 120ms")
+		equal(t, "warnings", log.take("cannot deliver messages"), 4)
+		l.wantDelivered(1, 2)
+	})
+}
+
+type unreadableOutbox struct{}
+
+func (unreadableOutbox) View(func(kv.View, uint64) error) error { return errInjected }
+
+func TestCourierWarnsOfAnUnreadableOutboxButNotOfAShutdown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLink(t)
+		l.down, l.fault = true, unanswered
+		l.send(1, 1)
+		for state, want := range map[Outbox]int{l: 0, unreadableOutbox{}: 1} {
+			var log logLines
+			NewCourier(sender, state, l, log.logger()).Run(within(t, time.Second))
+			equal(t, "warnings", log.take("WARN"), want)
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -120,26 +121,28 @@ func TestCourierDeliversOnceAndInOrder(t *testing.T) {
 }
 
 func TestOneStuckGroupDoesNotHoldTheOthers(t *testing.T) {
-	g := newGroups(2, 0)
-	g.stuck = 2
-	g.put(2, 1)
-	g.put(3, 2)
-	c := NewCourier(1, g, g, nil)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	var running sync.WaitGroup
-	running.Go(func() { c.Run(ctx) })
-	for len(c.pendingTo(3)) > 0 && ctx.Err() == nil {
-		wake.After(ctx, time.Millisecond)
-	}
-	if ctx.Err() != nil {
-		t.Error("group 3 waits for group 2")
-	}
-	if len(c.pendingTo(2)) != 1 {
-		t.Error("what was not delivered is gone")
-	}
-	cancel()
-	running.Wait()
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroups(2, 0)
+		g.stuck = 2
+		g.put(2, 1)
+		g.put(3, 2)
+		c := NewCourier(1, g, g, nil)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var running sync.WaitGroup
+		running.Go(func() { c.Run(ctx) })
+		for len(c.pendingTo(3)) > 0 && ctx.Err() == nil {
+			wake.After(ctx, time.Millisecond)
+		}
+		if ctx.Err() != nil {
+			t.Error("group 3 waits for group 2")
+		}
+		if len(c.pendingTo(2)) != 1 {
+			t.Error("what was not delivered is gone")
+		}
+		cancel()
+		running.Wait()
+	})
 }
 
 func (c *Courier) pendingTo(to messages.GroupID) []outbox.Message {

@@ -250,7 +250,7 @@ func (n *fakeNode) Calls(ctx context.Context, all []*messages.Enqueue, gone <-ch
 }
 
 func (n *fakeNode) Await(ctx context.Context, id messages.CallID) (*messages.Call, error) {
-	stop := context.AfterFunc(ctx, n.w.cond.Broadcast)
+	stop := context.AfterFunc(ctx, func() { n.w.set(n.w.cond.Broadcast) })
 	defer stop()
 	n.w.mu.Lock()
 	defer n.w.mu.Unlock()

@@ -2,9 +2,12 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
+	"slices"
+	"strconv"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/messages"
@@ -34,6 +37,9 @@ func TestDecide(t *testing.T) {
 		"a vote stays":                     {Situation{Expect: 3, Vote: "c", Others: []Seen{{Node: "b"}, {Node: "c", Vote: "c"}}}, Decision{Vote: "c"}},
 		"unless who has it gave up":        {Situation{Expect: 3, Vote: "c", Others: []Seen{{Node: "b"}, {Node: "c", Vote: "a"}}}, Decision{Vote: "a"}},
 		"or died":                          {Situation{Expect: 3, Vote: "c", Others: []Seen{{Node: "b"}, {Node: "d"}}}, Decision{Vote: "a"}},
+		"its candidate has not voted yet":  {Situation{Expect: 2, Vote: "c", Others: []Seen{{Node: "c"}}}, Decision{Vote: "c"}},
+		"enough votes, except its own":     {Situation{Expect: 2, Vote: "c", Others: []Seen{{Node: "b", Vote: "a"}, {Node: "c"}}}, Decision{Vote: "c"}},
+		"the lowest of several networks":   {Situation{Others: []Seen{{Network: "y"}, {Network: "x"}, {Network: "z"}, {}}}, Decision{Action: Join, Network: "x"}},
 	} {
 		c.s.Self = "a"
 		if got := Decide(c.s); got != c.want {
@@ -54,15 +60,16 @@ func TestOneFounder(t *testing.T) {
 		for i := range heard {
 			heard[i] = map[int]messages.NodeID{}
 		}
-		id := func(i int) messages.NodeID { return messages.NodeID(fmt.Sprint(i)) }
+		id := func(i int) messages.NodeID { return messages.NodeID(strconv.Itoa(i)) }
 		founders := map[int]bool{}
+		seen := make([]Seen, 0, n)
 		for range 400 * n {
 			i, from := rng.IntN(n), rng.IntN(n)
 			if i != from && rng.IntN(2) == 0 {
 				heard[i][from] = vote[from] // a founder's network may be heard of last
 				continue
 			}
-			s := Situation{Self: id(i), Expect: expect, Vote: vote[i]}
+			s := Situation{Self: id(i), Expect: expect, Vote: vote[i], Others: seen}
 			for o, v := range heard[i] {
 				s.Others = append(s.Others, Seen{Node: id(o), Vote: v})
 			}
@@ -117,14 +124,16 @@ func TestSettle(t *testing.T) {
 		}
 	})
 	t.Run("claims on its machine", func(t *testing.T) {
-		tries := 0
-		d, err := Settle(t.Context(), Situation{Self: "a"}, &rumour{changed: make(chan struct{})}, func(context.Context) (bool, error) {
-			tries++
-			return tries == 2, nil // the founder before it died
+		synctest.Test(t, func(t *testing.T) {
+			tries := 0
+			d, err := Settle(within(t, time.Minute), Situation{Self: "a"}, &rumour{changed: make(chan struct{})}, func(context.Context) (bool, error) {
+				tries++
+				return tries == 2, nil // the founder before it died
+			})
+			if err != nil || d.Action != Found {
+				t.Errorf("%+v, %v", d, err)
+			}
 		})
-		if err != nil || d.Action != Found {
-			t.Errorf("%+v, %v", d, err)
-		}
 	})
 	t.Run("is told why it is kept out", func(t *testing.T) {
 		why := messages.Errorf(messages.Denied, "join", "", "another key")
@@ -139,4 +148,38 @@ func TestSettle(t *testing.T) {
 			t.Errorf("%+v, %v", d, err)
 		}
 	})
+}
+
+func TestOnlyOtherLiveNodesCountForBootstrapping(t *testing.T) {
+	got := others([]gossip.Member{member("a1"), member("b1 dead"), member("c1")}, "a")
+	if !slices.Equal(got, []Seen{{Node: "c", Network: "n"}}) {
+		t.Errorf("got %v", got)
+	}
+}
+
+// voteResult is a Gossip whose SetVote returns a fixed error.
+type voteResult struct {
+	rumour
+	err error
+}
+
+func (v *voteResult) SetVote(messages.NodeID) error { return v.err }
+
+func TestSettleReturnsAsSoonAsItCan(t *testing.T) {
+	failing := func(context.Context) (bool, error) { return false, errInjected }
+	for name, test := range map[string]struct {
+		situation  Situation
+		claim      func(context.Context) (bool, error)
+		vote, want error
+	}{
+		"a member makes no claim": {Situation{Network: "n"}, failing, nil, nil},
+		"the claim fails":         {Situation{}, failing, nil, errInjected},
+		"the claim succeeds":      {Situation{}, func(context.Context) (bool, error) { return true, nil }, nil, nil},
+		"the vote fails":          {Situation{Expect: 1}, nil, errInjected, errInjected},
+		"the vote decides":        {Situation{Expect: 1}, nil, nil, nil},
+	} {
+		test.situation.Self = "a"
+		// Any wait would fail with this context.
+		wantError(t, name, errorOf(Settle(cancelled(), test.situation, &voteResult{err: test.vote}, test.claim)), test.want)
+	}
 }

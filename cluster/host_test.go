@@ -3,7 +3,9 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
+	"slices"
 	"testing"
 
 	"github.com/elasticcode/flow/messages"
@@ -90,5 +92,51 @@ func TestHostOfANewNodeIsRestless(t *testing.T) {
 	d.servers = servers("a1v b5")
 	if h.look(t.Context()) {
 		t.Error("it holds a replica that is not due, and is settled")
+	}
+}
+
+func TestHostWarnsOncePerOutage(t *testing.T) {
+	var log logLines
+	var failing bool
+	h := NewHost(HostConfig{Self: "a", Logger: log.logger(),
+		Opened: func() map[messages.GroupID]uint64 { return map[messages.GroupID]uint64{messages.Meta: 1} },
+		Placements: func(context.Context) ([]*messages.GroupPlacement, error) {
+			return []*messages.GroupPlacement{{Replicas: replicas("a1v")}, {Group: 1, Replicas: replicas("a1v")}}, nil
+		},
+		Open: func(context.Context, messages.GroupID, *messages.Replica) error {
+			if failing {
+				return errInjected
+			}
+			return nil
+		},
+	})
+	wantOneWarningPerOutage(t, &log, func(ctx context.Context, fail bool) {
+		failing = fail
+		equal(t, "settled with a missing replica", h.look(ctx), false)
+	})
+}
+
+func TestEachRemovalNeedsTwoConfirmationsInARow(t *testing.T) {
+	d, removed := &disk{servers: servers("a2 b1v")}, false
+	h := NewHost(HostConfig{Self: "a", Router: d,
+		Opened:     func() map[messages.GroupID]uint64 { return map[messages.GroupID]uint64{1: 1} },
+		Placements: func(context.Context) ([]*messages.GroupPlacement, error) { return nil, nil },
+		Remove:     func(context.Context, messages.GroupID, uint64) error { removed = true; return nil },
+	})
+	for i, err := range []error{nil, errInjected, nil, nil, nil} {
+		d.err, removed = err, false
+		h.look(t.Context())
+		equal(t, fmt.Sprint("removed in pass ", i), removed, i == 3)
+	}
+}
+
+func TestSurplusReplicasAreSortedByGroup(t *testing.T) {
+	opened := map[messages.GroupID]uint64{}
+	var want []replicaID
+	for group := range messages.GroupID(messages.MaxPartitions) {
+		opened[group], want = uint64(group), append(want, replicaID{group, uint64(group)})
+	}
+	if _, surplus := hosting("a", nil, opened); !slices.Equal(surplus, want) {
+		t.Errorf("got %v", surplus)
 	}
 }

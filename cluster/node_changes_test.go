@@ -44,3 +44,9 @@ func TestChangeOfANodeIsProposedOnlyIfTheModelStoresIt(t *testing.T) {
 		}
 	}
 }
+
+func TestModelMayRenameANodeThatAcceptsAnyName(t *testing.T) {
+	m := member("a1")
+	m.Info.Name, m.Info.AnyName = "suggestion", true
+	equal(t, "changes", len(nodeChanges("n", []gossip.Member{m}, []KnownNode{knows("a1")}, true)), 0)
+}

@@ -3,10 +3,14 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/messages"
@@ -131,6 +135,117 @@ func TestDownNodeIsRemovedOnlyAfterALongSilence(t *testing.T) {
 					t.Errorf("the node stayed for %v, want %v", stayed, test.want)
 				}
 			})
+		})
+	}
+}
+
+func TestProberReportsOnlyChangesOfReachability(t *testing.T) {
+	for name, test := range map[string]struct {
+		takes   time.Duration // each probe
+		results string        // + succeeds and - fails; the last one repeats
+		want    string
+	}{
+		"reachable":     {0, "+", "0s reached@0s"},
+		"starting":      {0, "---+", "0s reached@175ms"},
+		"refused":       {0, "-", "0s lost@3.575s"},
+		"timeouts":      {5 * time.Second, "-", "0s lost@15.075s"},
+		"at the limit":  {975 * time.Millisecond, "-", "0s lost@3s"},
+		"second outage": {0, "-+-", "0s reached@25ms undecided@10.025s lost@13.6s"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var changes, probes timeline
+			var one probing
+			changes.add("")
+			p := prober{
+				probe: func(context.Context, messages.NodeID, string) error {
+					probes.add("")
+					if time.Sleep(test.takes); test.results[min(len(probes.events), len(test.results))-1] == '-' {
+						return errInjected
+					}
+					return nil
+				},
+				changed: func() {
+					switch {
+					case one.state.reached:
+						changes.add("reached@")
+					case one.state.lost != nil:
+						changes.add("lost@")
+					default:
+						changes.add("undecided@")
+					}
+				},
+			}
+			p.run(within(t, 25*time.Second), target{}, &one)
+			equal(t, name, changes.String(), test.want)
+		})
+	}
+}
+
+func TestWhatAFailingProbeChanges(t *testing.T) {
+	worker := func(downFor time.Duration) KnownNode {
+		k := knows("b1 down")
+		k.Info.Role, k.DownSince = messages.RoleWorker, time.Time{}.Add(-downFor)
+		return k
+	}
+	for name, test := range map[string]struct {
+		member           string
+		known            KnownNode
+		probed, warnings int
+		change           proto.Message
+	}{
+		"up":              {"b1", knows("b1"), 1, 1, &messages.NodeDown{Node: "b", Boot: 1, Reason: "the node's peer port at b1 cannot be reached"}},
+		"already down":    {"b1", knows("b1 down"), 1, 1, nil},
+		"earlier boot":    {"b1", knows("b2"), 1, 1, nil},
+		"dead":            {"b1 dead", knows("b1"), 0, 0, nil},
+		"another network": {"b1 of x", knows("b1"), 0, 0, nil},
+		"this node":       {"a0", knows("a0"), 0, 0, nil},
+		"recent worker":   {"a1", worker(ForgetAfter - 1), 0, 0, nil},
+		"overdue worker":  {"a1", worker(ForgetAfter), 1, 0, &messages.NodeRemove{Node: "b"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var log logLines
+			w := NewWatch(WatchConfig{Self: "a", NetworkID: "n", Logger: log.logger(), Probe: func(context.Context, messages.NodeID, string) error { return errInjected }})
+			fromGossip := []proto.Message{&messages.NodeUp{Node: info("a1")}, &messages.NodeDown{Node: "c"}} // these need no probe
+			check := func(added proto.Message) {
+				t.Helper()
+				want := slices.Clone(fromGossip)
+				if added != nil {
+					want = append(want, added)
+				}
+				got := w.applyProbes(t.Context(), slices.Clone(fromGossip), []gossip.Member{member(test.member)}, []KnownNode{test.known}, time.Time{})
+				if !slices.EqualFunc(got, want, proto.Equal) {
+					t.Fatalf("%s: got %v, want %v", name, got, want)
+				}
+			}
+			for range 2 {
+				check(nil)
+				time.Sleep(unreachableAfter + maxProbePause)
+				check(test.change)
+				check(test.change)
+				equal(t, name+": probed nodes", len(w.prober.targets), test.probed)
+				equal(t, name+": warnings", log.take("node_unreachable"), test.warnings)
+				w.prober.follow(t.Context(), nil)
+			}
+		})
+	}
+	equal(t, "reason for a tunnel", UnreachableReason(messages.TunnelAddress), "the node's tunnel is not connected")
+}
+
+func TestWatchOfALargeNetworkPausesAndWaitsForItsProbes(t *testing.T) {
+	const small = int(minLookPause / pausePerNode)
+	for size, want := range map[int]string{small: "0s 250ms", 2 * small: "0s 270ms"} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &metaWorld{leads: true, due: &messages.GroupPlacement{}}
+			for i := range size {
+				m.members = append(m.members, gossip.Member{Info: &messages.NodeInfo{Id: fmt.Sprint(i)}, NetworkID: "n", Alive: true})
+			}
+			var checks timeline
+			config := m.watch().config
+			config.Now = func() time.Time { checks.add(""); return time.Now() }
+			config.Probe = func(context.Context, messages.NodeID, string) error { time.Sleep(time.Second); return nil }
+			NewWatch(config).Run(within(t, 400*time.Millisecond))
+			equal(t, "checks", checks.String(), want)
+			equal(t, "time until Run returns", time.Since(checks.start), time.Second)
 		})
 	}
 }

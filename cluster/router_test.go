@@ -58,28 +58,30 @@ func TestCallsEndWhileLeadersChange(t *testing.T) {
 }
 
 func TestProposalFindsTheLeaderFromAnyNode(t *testing.T) {
-	w := newWorld(t, 3, 1)
-	for _, leader := range []messages.NodeID{"n0", "n2", "n1"} {
-		w.lead(leader)
-		for id, n := range w.nodes {
-			before := len(w.bodies())
-			reply, position, err := n.router.Propose(within(t, 5*time.Second), 1, &messages.Tick{})
-			if err != nil || reply == nil || position.GetGroup() != 1 || position.GetIndex() != uint64(before+1) {
-				t.Errorf("%s leads, %s proposes: %v at %v, %v", leader, id, reply, position, err)
-			}
-			servers, err := n.router.Servers(within(t, 5*time.Second), 1)
-			if err != nil || !slices.Equal(servers, n.Servers()) {
-				t.Errorf("%s leads, %s reads servers %v, %v", leader, id, servers, err)
-			}
-			placements, err := n.router.FetchPlacements(within(t, 5*time.Second))
-			if err != nil || len(placements) != 1 || placements[0].GetVersion() != 5 {
-				t.Errorf("%s leads, %s reads placements %v, %v", leader, id, placements, err)
-			}
-			if n, err := n.router.ReadIndex(within(t, 5*time.Second), 1); err != nil || n != uint64(before+1) {
-				t.Errorf("%s leads, %s reads index %d, %v", leader, id, n, err)
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 3, 1)
+		for _, leader := range []messages.NodeID{"n0", "n2", "n1"} {
+			w.lead(leader)
+			for id, n := range w.nodes {
+				before := len(w.bodies())
+				reply, position, err := n.router.Propose(within(t, 5*time.Second), 1, &messages.Tick{})
+				if err != nil || reply == nil || position.GetGroup() != 1 || position.GetIndex() != uint64(before+1) {
+					t.Errorf("%s leads, %s proposes: %v at %v, %v", leader, id, reply, position, err)
+				}
+				servers, err := n.router.Servers(within(t, 5*time.Second), 1)
+				if err != nil || !slices.Equal(servers, n.Servers()) {
+					t.Errorf("%s leads, %s reads servers %v, %v", leader, id, servers, err)
+				}
+				placements, err := n.router.FetchPlacements(within(t, 5*time.Second))
+				if err != nil || len(placements) != 1 || placements[0].GetVersion() != 5 {
+					t.Errorf("%s leads, %s reads placements %v, %v", leader, id, placements, err)
+				}
+				if n, err := n.router.ReadIndex(within(t, 5*time.Second), 1); err != nil || n != uint64(before+1) {
+					t.Errorf("%s leads, %s reads index %d, %v", leader, id, n, err)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestHostedIsAskedOfOneNode(t *testing.T) {
@@ -113,22 +115,24 @@ func TestRefusalIsInTheReplyAndNotTriedAgain(t *testing.T) {
 }
 
 func TestLostAnswer(t *testing.T) {
-	w := newWorld(t, 3, 1)
-	for id, n := range w.nodes {
-		// Applied twice does no harm: tried again.
-		w.set(func() { w.loseNext = true })
-		before := len(w.bodies())
-		if _, _, err := n.router.Propose(within(t, 5*time.Second), 1, &messages.Cancel{}); err != nil || len(w.bodies()) != before+2 {
-			t.Errorf("%s: %v after %d entries", id, err, len(w.bodies())-before)
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 3, 1)
+		for id, n := range w.nodes {
+			// Applied twice does no harm: tried again.
+			w.set(func() { w.loseNext = true })
+			before := len(w.bodies())
+			if _, _, err := n.router.Propose(within(t, 5*time.Second), 1, &messages.Cancel{}); err != nil || len(w.bodies()) != before+2 {
+				t.Errorf("%s: %v after %d entries", id, err, len(w.bodies())-before)
+			}
+			// It may do harm: the caller decides.
+			w.set(func() { w.loseNext = true })
+			before = len(w.bodies())
+			_, _, err := n.router.Propose(within(t, 5*time.Second), 1, &messages.Update{Name: "x"})
+			if !errors.Is(err, messages.Unavailable) || !strings.Contains(err.Error(), "outcome is unknown") || len(w.bodies()) != before+1 {
+				t.Errorf("%s: %v after %d entries", id, err, len(w.bodies())-before)
+			}
 		}
-		// It may do harm: the caller decides.
-		w.set(func() { w.loseNext = true })
-		before = len(w.bodies())
-		_, _, err := n.router.Propose(within(t, 5*time.Second), 1, &messages.Update{Name: "x"})
-		if !errors.Is(err, messages.Unavailable) || !strings.Contains(err.Error(), "outcome is unknown") || len(w.bodies()) != before+1 {
-			t.Errorf("%s: %v after %d entries", id, err, len(w.bodies())-before)
-		}
-	}
+	})
 }
 
 func TestHarmfulCommandIsTriedAgainWhereItWasNotSent(t *testing.T) {
@@ -145,62 +149,66 @@ func TestHarmfulCommandIsTriedAgainWhereItWasNotSent(t *testing.T) {
 }
 
 func TestDeadlineSaysWhatWentWrong(t *testing.T) {
-	w := newWorld(t, 3, 1)
-	w.lead("")
-	for id, n := range w.nodes {
-		_, _, err := n.router.Propose(within(t, 50*time.Millisecond), 1, &messages.Tick{})
-		if !errors.Is(err, messages.Deadline) || !strings.Contains(err.Error(), "is not the leader of partition 1") {
-			t.Errorf("%s: %v", id, err)
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 3, 1)
+		w.lead("")
+		for id, n := range w.nodes {
+			_, _, err := n.router.Propose(within(t, 50*time.Millisecond), 1, &messages.Tick{})
+			if !errors.Is(err, messages.Deadline) || !strings.Contains(err.Error(), "is not the leader of partition 1") {
+				t.Errorf("%s: %v", id, err)
+			}
 		}
-	}
-	w.lead("n0")
-	id := messages.NewCallID("never ends", 1, 0)
-	if _, err := w.nodes["n3"].router.Await(within(t, 50*time.Millisecond), id); !errors.Is(err, messages.Deadline) {
-		t.Errorf("await: %v", err)
-	}
-	// The node that led when time was up knows that the call was accepted.
-	answer, err := w.nodes["n0"].router.Call(within(t, 50*time.Millisecond), &messages.Enqueue{Id: id.Bytes()})
-	if !errors.Is(err, messages.Deadline) || answer.GetIndex() == 0 || strings.Contains(err.Error(), "without a leader") {
-		t.Errorf("call: %v, %v", err, answer)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if _, err := w.nodes["n0"].router.Await(ctx, id); !errors.Is(err, context.Canceled) {
-		t.Errorf("cancelled: %v", err)
-	}
+		w.lead("n0")
+		id := messages.NewCallID("never ends", 1, 0)
+		if _, err := w.nodes["n3"].router.Await(within(t, 50*time.Millisecond), id); !errors.Is(err, messages.Deadline) {
+			t.Errorf("await: %v", err)
+		}
+		// The node that led when time was up knows that the call was accepted.
+		answer, err := w.nodes["n0"].router.Call(within(t, 50*time.Millisecond), &messages.Enqueue{Id: id.Bytes()})
+		if !errors.Is(err, messages.Deadline) || answer.GetIndex() == 0 || strings.Contains(err.Error(), "without a leader") {
+			t.Errorf("call: %v, %v", err, answer)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if _, err := w.nodes["n0"].router.Await(ctx, id); !errors.Is(err, context.Canceled) {
+			t.Errorf("cancelled: %v", err)
+		}
+	})
 }
 
 func TestQueryStaysHomeWhereItCan(t *testing.T) {
-	w := newWorld(t, 3, 1)
-	w.lead("n1")
-	by := func(node messages.NodeID) string {
-		t.Helper()
-		response, err := w.nodes[node].router.Query(within(t, 5*time.Second), &messages.QueryRequest{Group: 1, Index: 7})
-		if err != nil || response.GetIndex() != 7 {
-			t.Fatalf("%s: %v, %v", node, response, err)
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 3, 1)
+		w.lead("n1")
+		by := func(node messages.NodeID) string {
+			t.Helper()
+			response, err := w.nodes[node].router.Query(within(t, 5*time.Second), &messages.QueryRequest{Group: 1, Index: 7})
+			if err != nil || response.GetIndex() != 7 {
+				t.Fatalf("%s: %v, %v", node, response, err)
+			}
+			return response.GetCall().GetNode()
 		}
-		return response.GetCall().GetNode()
-	}
-	for _, node := range []messages.NodeID{"n0", "n1", "n2"} {
-		if got := by(node); got != string(node) {
-			t.Errorf("%s was answered by %s", node, got)
+		for _, node := range []messages.NodeID{"n0", "n1", "n2"} {
+			if got := by(node); got != string(node) {
+				t.Errorf("%s was answered by %s", node, got)
+			}
 		}
-	}
-	if got := by("n3"); !w.nodes[messages.NodeID(got)].replica {
-		t.Errorf("n3 was answered by %s", got)
-	}
-	w.set(func() { w.down["applying on n2"] = true })
-	if got := by("n2"); got != "n1" {
-		t.Errorf("n2, which lags behind, was answered by %s", got)
-	}
-	w.set(func() { w.down["replayed on n0"] = true })
-	if got := by("n0"); got != "n1" {
-		t.Errorf("n0, which has just started, was answered by %s", got)
-	}
-	w.lead("")
-	if got := by("n0"); got != "n0" {
-		t.Errorf("without a leader n0 was answered by %s", got)
-	}
+		if got := by("n3"); !w.nodes[messages.NodeID(got)].replica {
+			t.Errorf("n3 was answered by %s", got)
+		}
+		w.set(func() { w.down["applying on n2"] = true })
+		if got := by("n2"); got != "n1" {
+			t.Errorf("n2, which lags behind, was answered by %s", got)
+		}
+		w.set(func() { w.down["replayed on n0"] = true })
+		if got := by("n0"); got != "n1" {
+			t.Errorf("n0, which has just started, was answered by %s", got)
+		}
+		w.lead("")
+		if got := by("n0"); got != "n0" {
+			t.Errorf("without a leader n0 was answered by %s", got)
+		}
+	})
 }
 
 // TestAGroupWithoutAMajorityIsToldSoon: whoever asks hears which nodes are

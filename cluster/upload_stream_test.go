@@ -4,11 +4,15 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -45,34 +49,38 @@ func startUpload(t *testing.T, c net.Conn, size uint32) {
 }
 
 func TestServerStoresEachUploadUnderItsOwnHash(t *testing.T) {
-	w := newWorld(t, 1, 0)
-	texts := []string{`"equal"`, `"equal"`, `"other"`}
-	if err := Upload(t.Context(), uploadConnection(t, NewUploads(w.nodes["n0"].router), "token"), nil, 1, largeValues(texts...)); err != nil {
-		t.Fatal(err)
-	}
-	if len(w.bodies()) != len(texts) {
-		t.Fatalf("got %d chunks, want %d", len(w.bodies()), len(texts))
-	}
-	for i, c := range w.order {
-		m, err := c.Decode()
-		if want := messages.ReferenceTo([]byte(texts[i])); err != nil || string(m.(*messages.PutChunk).Hash) != string(want.Hash[:]) {
-			t.Errorf("value %d was stored as %v: %v", i, m, err)
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, 0)
+		texts := []string{`"equal"`, `"equal"`, `"other"`}
+		if err := Upload(t.Context(), uploadConnection(t, NewUploads(w.nodes["n0"].router), "token"), nil, 1, largeValues(texts...)); err != nil {
+			t.Fatal(err)
 		}
-	}
+		if len(w.bodies()) != len(texts) {
+			t.Fatalf("got %d chunks, want %d", len(w.bodies()), len(texts))
+		}
+		for i, c := range w.order {
+			m, err := c.Decode()
+			if want := messages.ReferenceTo([]byte(texts[i])); err != nil || string(m.(*messages.PutChunk).Hash) != string(want.Hash[:]) {
+				t.Errorf("value %d was stored as %v: %v", i, m, err)
+			}
+		}
+	})
 }
 
 func TestUploadStopsAtTheFirstValueThatIsNotStored(t *testing.T) {
-	w := newWorld(t, 1, 0)
-	u := NewUploads(w.nodes["n0"].router)
-	if err := Upload(t.Context(), uploadConnection(t, u, "token"), nil, 1, largeValues("1", "{", "3")); !errors.Is(err, messages.Invalid) || len(w.bodies()) != 1 {
-		t.Errorf("with invalid JSON: stored %d values, and got %v", len(w.bodies()), err)
-	}
-	w.set(func() {
-		w.reply = &messages.Reply{Error: messages.Errorf(messages.Exhausted, "store value", "", "disk is full").Info()}
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 1, 0)
+		u := NewUploads(w.nodes["n0"].router)
+		if err := Upload(t.Context(), uploadConnection(t, u, "token"), nil, 1, largeValues("1", "{", "3")); !errors.Is(err, messages.Invalid) || len(w.bodies()) != 1 {
+			t.Errorf("with invalid JSON: stored %d values, and got %v", len(w.bodies()), err)
+		}
+		w.set(func() {
+			w.reply = &messages.Reply{Error: messages.Errorf(messages.Exhausted, "store value", "", "disk is full").Info()}
+		})
+		if err := Upload(t.Context(), uploadConnection(t, u, "token"), nil, 1, largeValues("1", "2")); !errors.Is(err, messages.Exhausted) || len(w.bodies()) != 2 {
+			t.Errorf("with a full disk: proposed %d chunks in all, and got %v", len(w.bodies()), err)
+		}
 	})
-	if err := Upload(t.Context(), uploadConnection(t, u, "token"), nil, 1, largeValues("1", "2")); !errors.Is(err, messages.Exhausted) || len(w.bodies()) != 2 {
-		t.Errorf("with a full disk: proposed %d chunks in all, and got %v", len(w.bodies()), err)
-	}
 }
 
 func TestInvalidUploadIsRejectedBeforeItsData(t *testing.T) {
@@ -162,18 +170,81 @@ func TestHandlesAreValidOnlyAsWholeValues(t *testing.T) {
 		text  string
 		valid bool
 	}{
-		"none":              {`{"a":1}`, true},
-		"two equal handles": {"[" + handle + "," + handle + "]", true},
-		"the maximum":       {strings.Repeat(handle+",", messages.MaxHandles), true},
-		"too many":          {strings.Repeat(handle+",", messages.MaxHandles+1), false},
-		"a member's name":   {"{" + handle + " :1}", false},
-		"inside a string":   {`"\` + handle, false},
-		"a bad second one":  {"[" + handle + ",\"\xff\"]", false},
-		"no quotes":         {"\xff", false},
-		"too large":         {string(messages.Blob{Size: messages.MaxBlob + 1}.Stored()), false},
+		"none":               {`{"a":1}`, true},
+		"two equal handles":  {"[" + handle + "," + handle + "]", true},
+		"the maximum":        {strings.Repeat(handle+",", messages.MaxHandles), true},
+		"too many":           {strings.Repeat(handle+",", messages.MaxHandles+1), false},
+		"a member's name":    {"{" + handle + " :1}", false},
+		"inside a string":    {`"\` + handle, false},
+		"a bad second one":   {"[" + handle + ",\"\xff\"]", false},
+		"no quotes":          {"\xff", false},
+		"a path as its name": {string(messages.Blob{Size: 3, Name: "a/b"}.Stored()), false},
+		"not canonical":      {strings.TrimSuffix(handle, `"`) + `%41"`, false},
+		"the largest":        {string(messages.Blob{Size: messages.MaxBlob}.Stored()), true},
+		"too large":          {string(messages.Blob{Size: messages.MaxBlob + 1}.Stored()), false},
 	} {
 		if HasValidHandles([]byte(test.text)) != test.valid {
 			t.Errorf("%s: want %t", name, test.valid)
 		}
 	}
+}
+
+func TestUploadChecksHandlesAndReachesTheLastPartition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := NewUploads(newWorld(t, 1, 0).nodes["n0"].router)
+		for name, want := range map[string]error{"file": nil, "../file": messages.Invalid} {
+			text := string(messages.Blob{Size: 3, Name: name}.Stored())
+			wantError(t, name, Upload(t.Context(), uploadConnection(t, u, "token"), nil, messages.MaxPartitions, largeValues(text)), want)
+		}
+	})
+}
+
+func TestChunksNameTheirJoinTokenFromItsFeatureLevel(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newWorld(t, 1, 0).nodes["n0"].router
+		for level, want := range map[uint32]string{messages.LevelRestrictedPools - 1: "", messages.LevelRestrictedPools: "token"} {
+			r.config.Level = func() uint32 { return level }
+			chunk := &messages.PutChunk{}
+			for _, command := range []proto.Message{chunk, &messages.Tick{}} {
+				_, _, err := uploader{r, "token"}.Propose(within(t, time.Minute), 1, command)
+				wantError(t, "propose", err, nil)
+			}
+			equal(t, "join token", chunk.JoinToken, want)
+		}
+	})
+}
+
+// failingWrite is a connection on which one write fails, and which has nothing to read.
+type failingWrite struct {
+	net.Conn
+	before int // the number of writes that succeed first
+}
+
+func (c *failingWrite) Read([]byte) (int, error) { return 0, io.EOF }
+
+func (c *failingWrite) Write(p []byte) (int, error) {
+	if c.before--; c.before == -1 {
+		return 0, errInjected
+	}
+	return len(p), nil
+}
+
+func TestUploadReportsEachFailedWrite(t *testing.T) {
+	for n := range 4 { // the claim and the value each have a header and a body
+		wantError(t, fmt.Sprint("write ", n), upload(&failingWrite{before: n}, &Claim{}, 1, largeValues("1")[0]), errInjected)
+	}
+}
+
+func TestUploadThatGetsNoMemoryExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		u := NewUploads(nil)
+		equal(t, "all memory is taken", u.memory.TryAcquire(maxUploadBytes), true)
+		c := uploadConnection(t, u, "token")
+		startUpload(t, c, 1)
+		if result, err := ReadStatus(c); result == nil || err != nil {
+			t.Errorf("got the result %v, %v", result, err)
+		}
+		wantError(t, "during a shutdown", u.receive(cancelled(), "token", c, uploadHeader{1, 1}, nil), context.Canceled)
+		equal(t, "the uploads released memory of others", u.memory.TryAcquire(1), false)
+	})
 }

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/values"
@@ -110,4 +112,62 @@ func TestFetchReturnsTheWholeValueOrAnError(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestBlobsAreStoredBeforeTheValueThatNamesThem(t *testing.T) {
+	for fault, chunks := range map[error]int{nil: 1, errInjected: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			w, blob := newWorld(t, 1, 0), messages.Blob{Size: 3}
+			r, text := w.nodes["n0"].router, blob.Stored()
+			r.config.Blobs = func(_ context.Context, _ messages.GroupID, refs []messages.Reference) error {
+				equal(t, "blob", refs[0], blob.Reference())
+				return fault
+			}
+			wantError(t, "stow", r.Stow(within(t, time.Minute), 1, 1, true, []*[]byte{&text}), fault)
+			equal(t, "chunks", len(w.bodies()), chunks)
+		})
+	}
+}
+
+func TestOnlyAStoredValueIsCached(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, text, ctx := newWorld(t, 1, 0), []byte("1"), within(t, time.Minute)
+		r, ref := w.nodes["n0"].router, messages.ReferenceTo(text)
+		large := []messages.Large{{Reference: ref, Text: text}}
+		w.reply = &messages.Reply{Error: messages.Errorf(messages.Exhausted, "store value", "", "disk is full").Info()}
+		wantError(t, "rejected", r.Bring(ctx, 1, true, large), messages.Exhausted)
+		wantError(t, "fetch after the rejection", errorOf(r.Fetch(ctx, 1, ref)), messages.NotFound)
+		w.reply = nil
+		wantError(t, "stored", r.Bring(ctx, 1, true, large), nil)
+		fetched, err := r.Fetch(ctx, 1, ref)
+		wantError(t, "fetch", err, nil)
+		equal(t, "value", string(fetched), "1")
+	})
+}
+
+func TestFetchNamesItsCallAndNeedsAReadIndexToReportALoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, claim := newWorld(t, 1, 0).nodes["n0"], &Claim{Call: togetherID(1)}
+		n.router.config.Local = faultyReplica{fakeNode: n, readIndex: func() error { return errInjected }}
+		n.router.config.Query = func(_ context.Context, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+			equal(t, "call", messages.CallIDFrom(q.GetChunks().Call), claim.Call)
+			return &messages.QueryResponse{}, nil
+		}
+		wantError(t, "fetch", errorOf(n.router.FetchFor(within(t, time.Minute), claim, 1, messages.Reference{Size: 1})), errInjected)
+	})
+}
+
+func TestValueIsAbandonedAfterAChunkFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var reads atomic.Int32
+		err := putValue(t.Context(), &metaWorld{}, 1, messages.Reference{Size: messages.MaxValue}, true, func(uint32) ([]byte, []messages.Reference, error) {
+			if reads.Add(1) > 1 {
+				return nil, nil, errInjected
+			}
+			return nil, nil, nil
+		})
+		if !errors.Is(err, errInjected) || reads.Load() > chunksUnderWay+2 {
+			t.Errorf("got %v after %d chunks", err, reads.Load())
+		}
+	})
 }
