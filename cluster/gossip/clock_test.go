@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -26,28 +27,33 @@ func TestMedianOfClocks(t *testing.T) {
 
 // TestAClockThatIsOffIsFound: by its own node, and by no other.
 func TestAClockThatIsOffIsFound(t *testing.T) {
-	off := func(c *Config) { c.Now = func() time.Time { return time.Now().Add(5 * time.Second) } }
-	a, b, c := start(t, "a", 1, "net"), start(t, "b", 1, "net", off), start(t, "c", 1, "net")
-	if _, known := a.ClockAhead(); known {
-		t.Error("it judges its clock alone")
-	}
-	join(t, b, a)
-	join(t, c, a)
-	near := func(m *Membership, want time.Duration) bool {
-		ahead, known := m.ClockAhead()
-		return known && (ahead-want).Abs() < time.Second
-	}
-	for deadline := time.Now().Add(time.Minute); !near(a, 0) || !near(b, 5*time.Second) || !near(c, 0); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			for _, m := range []*Membership{a, b, c} {
-				t.Log(m.ClockAhead())
-			}
-			t.Fatal("the clocks are not judged")
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // lets the timers of suspicions expire
+		transports := memoryTransports(3)
+		inMemory := func(c *Config) { c.Transport, transports = transports[0], transports[1:] }
+		off := func(c *Config) { c.Now = func() time.Time { return time.Now().Add(5 * time.Second) } }
+		a, b, c := start(t, "a", 1, "net", inMemory), start(t, "b", 1, "net", inMemory, off), start(t, "c", 1, "net", inMemory)
+		if _, known := a.ClockAhead(); known {
+			t.Error("it judges its clock alone")
 		}
-	}
-	a.kill()
-	eventually(t, b, time.Minute, "a is gone", func(by map[string]Member) bool { return !by["a"].Alive })
-	if _, known := b.ClockAhead(); known {
-		t.Error("two clocks are left, and one is found wrong")
-	}
+		join(t, b, a)
+		join(t, c, a)
+		near := func(m *Membership, want time.Duration) bool {
+			ahead, known := m.ClockAhead()
+			return known && (ahead-want).Abs() < time.Second
+		}
+		for deadline := time.Now().Add(time.Minute); !near(a, 0) || !near(b, 5*time.Second) || !near(c, 0); time.Sleep(10 * time.Millisecond) {
+			if time.Now().After(deadline) {
+				for _, m := range []*Membership{a, b, c} {
+					t.Log(m.ClockAhead())
+				}
+				t.Fatal("the clocks are not judged")
+			}
+		}
+		a.kill()
+		eventually(t, b, time.Minute, "a is gone", func(by map[string]Member) bool { return !by["a"].Alive })
+		if _, known := b.ClockAhead(); known {
+			t.Error("two clocks are left, and one is found wrong")
+		}
+	})
 }

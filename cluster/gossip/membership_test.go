@@ -134,7 +134,9 @@ func alive(ids ...string) func(map[string]Member) bool {
 func TestSeedsThatComeLaterAreJoinedAtOnce(t *testing.T) {
 	promptly(t, func(t *testing.T, within timedWait) {
 		var seeds atomic.Pointer[[]string]
-		seeds.Store(&[]string{"127.0.0.1:1"})
+		gone := start(t, "gone", 1, "n")
+		seeds.Store(&[]string{gone.Address()})
+		gone.kill()
 		a := start(t, "a", 1, "n", func(c *Config) { c.Seeds = func() []string { return *seeds.Load() } })
 		b := start(t, "b", 1, "n")
 		a.Seek()

@@ -69,10 +69,16 @@ func TestDamagedIdentityIsNotMadeAnew(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Truncating the file for each bit would wait for the disk.
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
 	for bit := range 8 * len(whole) {
 		flipped := bytes.Clone(whole)
 		flipped[bit/8] ^= 1 << (bit % 8)
-		if err := os.WriteFile(path, flipped, 0o600); err != nil {
+		if _, err := f.WriteAt(flipped, 0); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := Read(dir); !errors.Is(err, messages.Invalid) {
