@@ -94,7 +94,9 @@ func storedValue(view kv.View, ref messages.Reference) (text []byte) {
 
 func (l *link) Propose(ctx context.Context, _ messages.GroupID, m proto.Message) (*messages.Reply, *messages.Position, error) {
 	l.mu.Lock()
-	l.proposals++
+	if l.proposals++; l.proposals > 10*courierBatch {
+		panic("the courier is in a loop")
+	}
 	fault, during := proposalFault(""), l.during
 	if l.during = nil; l.down || l.proposals == l.failAt {
 		fault = l.fault

@@ -248,3 +248,9 @@ func TestUploadThatGetsNoMemoryExpires(t *testing.T) {
 		equal(t, "the uploads released memory of others", u.memory.TryAcquire(1), false)
 	})
 }
+
+func TestInterruptedUploadIsNotReportedAsInvalid(t *testing.T) {
+	worker, server := net.Pipe()
+	worker.Close()
+	wantError(t, "receive", NewUploads(nil).receive(t.Context(), "token", server, uploadHeader{1, 1}, nil), io.ErrClosedPipe)
+}

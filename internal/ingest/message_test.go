@@ -26,6 +26,7 @@ func TestMessageBecomesArgumentsOrADeadLetter(t *testing.T) {
 		"JSON":                   {function, "json", body(" [1] "), "[1]", ""},
 		"invalid JSON":           {function, "json", body("{"), `"{"`, "not JSON"},
 		"binary JSON":            {function, "json", body("\xfe"), `{"body_base64":"/g=="}`, "not JSON"},
+		"long invalid JSON":      {function, "json", body(strings.Repeat("x", 2*truncatedBytes)), jsonString(2 * truncatedBytes), "not JSON"},
 		"empty JSON":             {function, "json", body(""), `""`, "the body is empty"},
 		"tombstone":              {function, "json", broker.Message{Tombstone: true}, "null", ""},
 		"blob handle":            {function, "json", body(handle), strconv.Quote(handle), "a message cannot refer to a stored blob"},
@@ -82,7 +83,7 @@ func TestOnlyAnIdentityMakesRedeliveriesTheSameCall(t *testing.T) {
 		equal(t, "owner", first.Call.Owner, "ann")
 		equal(t, "ID of a redelivery", callID(item("a", true)), callID(first))
 		equal(t, "two identities share an ID", callID(item("b", false)) == callID(first), false)
-		equal(t, "messages without an identity share an ID", callID(item("", false)) == callID(item("", false)), false)
+		equal(t, "messages without an identity share an ID", callID(item("", false)) == callID(item("", true)), false)
 		equal(t, "possible duplicate with an identity", item("a", true).PossibleDuplicate, false)
 		equal(t, "possible duplicate on the first delivery", item("", false).PossibleDuplicate, false)
 		equal(t, "possible duplicate without an identity", item("", true).PossibleDuplicate, true)
