@@ -17,6 +17,7 @@ from celery.app.utils import find_app
 from celery.utils.time import rate
 from kombu.common import Broadcast
 
+from . import _worker
 from ._celery import _beat, _messages, _startup
 from ._celery._backend import Backend
 from ._celery._broker import SCHEME, Transport
@@ -137,7 +138,7 @@ def _function(executor: Executor, task: Any) -> Callable[..., Any]:
             return executor.run(message)
         finally:
             if (limit := executor.app.conf.worker_max_memory_per_child) and _resident_kib() > limit:
-                sys.modules["flow_runner"].retire()
+                _worker.retire()
 
     run.__doc__ = task.__doc__
     return run

@@ -15,11 +15,10 @@ from __future__ import annotations
 
 import functools
 import os
-import sys
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, cast, overload
 
-from . import _settings
+from . import _settings, _worker
 from ._durable import _scope
 from ._settings_table import TASK
 from ._values import _time
@@ -77,13 +76,7 @@ _METHODS = {"enqueue": "enqueue", "delay": "enqueue", "aenqueue": "aenqueue", "s
 _local: ContextVar[dict[str, str] | None] = ContextVar("local", default=None)
 
 
-class _Checkpoints(Protocol):
-    def checkpoint(self, value: Any) -> None: ...
-    def last(self) -> Any: ...
-    def emit(self, value: Any) -> None: ...
-
-
-_local_checkpoints: ContextVar[_Checkpoints] = ContextVar("local_checkpoints")
+_local_checkpoints: ContextVar[_worker.Appender] = ContextVar("local_checkpoints")
 _local_artifacts: ContextVar[dict[str, Any] | None] = ContextVar("local_artifacts", default=None)
 
 
@@ -257,10 +250,9 @@ class Call:
         """
         if not (done >= 0 and total >= 0):
             raise Refused(f"progress values must be non-negative numbers, got {done!r} of {total!r}")
-        details = () if message == "" and data is None else (_progress_details(message, data),)
-        runner = sys.modules.get("flow_runner")  # only workers have it
-        if runner is not None and not getattr(_scope.current.get(), "replaying", False):
-            runner.progress(int(done), int(total), *details)
+        details = b"" if message == "" and data is None else _progress_details(message, data)
+        if not getattr(_scope.current.get(), "replaying", False):
+            _worker.report_progress(int(done), int(total), details)
 
     def emit(self, value: Any) -> None:
         """Adds an item to the call's stream, as `yield` does in a generator. `Result.items()` reads the items. An item
@@ -313,7 +305,7 @@ class Call:
         not contact the node. In a durable function it is always `None`, because a replay must see the same values.
         """
         running = _scope.current.get()
-        micros = 0 if running is not None and running.durable else getattr(sys.modules.get("flow_runner"), "stopping", int)()
+        micros = 0 if running is not None and running.durable else _worker.shutdown_deadline()
         return _time.from_microseconds(micros) if micros else None
 
     def checkpoint(self, value: Any) -> None:
@@ -332,10 +324,10 @@ class Call:
         """The latest checkpoint of this attempt or an earlier one, or `None`."""
         return None if _scope.current.get() is not None else self._checkpoints().last()
 
-    def _checkpoints(self, what: str = "checkpoints are") -> _Checkpoints:
+    def _checkpoints(self, what: str = "checkpoints are") -> _worker.Appender:
         if _local.get() is not None:
             return _local_checkpoints.get()
-        found: _Checkpoints | None = getattr(sys.modules.get("flow_runner"), "appender", lambda: None)()
+        found = _worker.appender()
         if found is None:
             raise Refused(f"{what} only available while the call runs, and not in a child process that the call starts")
         return found
@@ -418,8 +410,7 @@ def execution_with_steps(what: str) -> Execution:
 def _step_name(local: dict[str, Any] | None) -> str:
     if local is not None:
         return str(local.get("stepName", ""))
-    variable = getattr(sys.modules.get("flow_runner"), "step", None)
-    return "" if variable is None else str(variable.get())
+    return _worker.step_name()
 
 
 def _of_actor(what: str) -> Transaction:

@@ -12,7 +12,7 @@ from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Generic, NoReturn, TypeVar, cast
 
-from . import _hints
+from . import _hints, _worker
 from ._background import _mux
 from ._background._group import ENDS, Group, Listener
 from ._durable import _scope
@@ -185,7 +185,7 @@ class Result(Generic[R]):
 
     def _wait(self, timeout: float | None) -> None:
         moving = _notebook.LiveTree.of(self)
-        with _client.lent_cpu(blocks=True):
+        with _worker.lent_cpu(blocks=True):
             if timeout is None and (parent := _mux.owner().partition("/")[0]):
                 self._wait_as_parent(parent)
                 return
@@ -304,7 +304,7 @@ class Result(Generic[R]):
             future = mux.future()
             try:
                 if self._listen(future):
-                    with _client.lent_cpu():
+                    with _worker.lent_cpu():
                         error = yield from future
                     if error is not None:
                         raise error

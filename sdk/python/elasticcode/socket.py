@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence, Sized
 from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
-from . import _hints
+from . import _hints, _worker
 from ._background import _mux, _outbox
 from ._calls import _children, _dispatch, _tables, _transactions
 from ._results import _answers
@@ -88,7 +88,7 @@ def _put(due: queue.SimpleQueue[Result[Any]], result: Result[Any], _: FlowError 
 def _next(due: queue.SimpleQueue[Result[Any]]) -> Result[Any]:
     if not due.empty():
         return due.get()
-    with _client.lent_cpu(blocks=True):
+    with _worker.lent_cpu(blocks=True):
         while _mux.current().threadless and due.empty():
             _mux.current().drive(0.01)
         return due.get()

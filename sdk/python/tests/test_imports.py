@@ -2,6 +2,7 @@
 
 import ast
 import graphlib
+import re
 import subprocess
 import sys
 import unittest
@@ -12,7 +13,7 @@ RUNNER = PACKAGE.parents[2] / "internal/worker/python/flow_runner"
 
 # The top-level modules and packages. Each may import only those before it.
 ORDER = """
-    _values _settings_table _settings _durable errors _decoding _hints _lifecycle _transport _background _results result _calls tree socket call _functions
+    _worker _values _settings_table _settings _durable errors _decoding _hints _lifecycle _transport _background _results result _calls tree socket call _functions
     actors network _objects decorators _testing testing _pytest __init__ _celery _celery_app celery
     _agents _pydantic_ai pydantic_ai _openai_agents openai_agents
 """.split()
@@ -72,6 +73,9 @@ class Imports(unittest.TestCase):
 
     def test_the_runner_has_no_cycle(self):
         self.assertIsNone(cycle(import_graph(RUNNER)))
+
+    def test_one_module_reaches_the_worker(self):
+        self.assertEqual([file.name for file in PACKAGE.rglob("*.py") if re.search(r'"flow_runner(\.\w+)?"', file.read_text("utf-8"))], ["_worker.py"])
 
     def test_the_standard_library_is_enough(self):
         modules = [f"elasticcode.{module}" for module in import_graph(PACKAGE) if top(module) not in NEED_OTHER_PACKAGES and not module.endswith("__init__")]

@@ -10,13 +10,13 @@ import contextlib
 import logging
 import os
 import queue
-import sys
 import threading
 import time
 from collections.abc import Mapping
 from functools import partial
 from typing import Any, Callable
 
+from .. import _worker
 from .._transport import _client
 from .._transport._client import Network
 from ..errors import FlowError, Full, Refused
@@ -175,11 +175,8 @@ class Mux:
 
     def _may_pipeline(self) -> bool:
         """Reports whether a queued call will be sent before the process ends, and starts the keeper for that."""
-        runner = sys.modules.get("flow_runner")
-        if runner is not None:
-            if not hasattr(runner, "flush"):  # the worker of an older node would report its result without a flush
-                return False
-            runner.flush = _flush_attempt  # type: ignore[attr-defined]
+        if _worker.is_present() and not _worker.flush_before_results(_flush_attempt):
+            return False  # the worker of an older node would report its result without a flush
         main, thread = threading.main_thread(), threading.current_thread()
         ending = not main.is_alive()
         if ending and (thread is main or thread.daemon):  # Python may have joined its threads already
@@ -258,7 +255,7 @@ class Mux:
             return self.block(signal, timeout)
         if self.block(signal, _LEND_AFTER):
             return True
-        with _client.lent_cpu(blocks=True):
+        with _worker.lent_cpu(blocks=True):
             return self.block(signal, None if timeout is None else timeout - _LEND_AFTER)
 
     # Waiting
@@ -333,7 +330,7 @@ def current() -> Mux:
 
 def owner() -> str:
     """Returns a name for the attempt that runs here, or "" outside a worker's call."""
-    return f"{os.environ['FLOW_CALL']}/{os.environ.get('FLOW_ATTEMPT')}" if "flow_runner" in sys.modules and "FLOW_CALL" in os.environ else ""
+    return f"{os.environ['FLOW_CALL']}/{os.environ.get('FLOW_ATTEMPT')}" if _worker.is_present() and "FLOW_CALL" in os.environ else ""
 
 
 def flush() -> None:

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from typing import Any, Callable
 
+from .. import _worker
 from .._background import _mux
 from .._background._group import Group
 from .._background._loop import as_flow_error
@@ -199,7 +200,7 @@ def run(request: dict[str, Any], data: str | None) -> Result[Any]:
     # A slow call returns its id after a second, so that Ctrl-C can name it and a notebook can show it.
     wait = 1.0 + (_size(request) + len(data or "")) // (1 << 20)
     key, request["timeout"] = request.get("key") or _client.new_key(), int(wait * 1000)
-    with _client.lent_cpu(blocks=True):
+    with _worker.lent_cpu(blocks=True):
         call = _send(request, key, data, lambda fields: Request(network, "Tasks/Run", fields, wait=wait, parent=parent, trace=trace_of(request)))
     return _result_of(network, call)
 

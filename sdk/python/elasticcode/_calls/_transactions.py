@@ -10,6 +10,7 @@ import uuid
 from collections.abc import AsyncIterator, Generator, Mapping, Sequence
 from typing import Any, TypeVar
 
+from .. import _worker
 from .._background._group import Group
 from .._durable import _scope
 from .._transport import _client, _editions, _encoding, _policy
@@ -119,7 +120,7 @@ class Promised(Result[R]):
         while not self._look():
             if time.monotonic() >= until:
                 raise Timeout(f"the outbox row with the key {self._key} has no call after {timeout:g} s; check that it was committed, and run: flowcli ls sources")
-            with _client.lent_cpu(blocks=True):
+            with _worker.lent_cpu(blocks=True):
                 time.sleep(max(0.0, min(pause, until - time.monotonic())))
             pause = min(2 * pause, _LAST_PAUSE)
         assert self._found is not None

@@ -14,6 +14,7 @@ from celery.backends.base import KeyValueStoreBackend
 from celery.canvas import maybe_signature
 from celery.result import GroupResult, allow_join_result
 
+from .. import _worker
 from .._calls import _dispatch
 from .._transport import _client
 from ..errors import FlowError, Full, Unreachable
@@ -158,7 +159,7 @@ class Backend(KeyValueStoreBackend):
                 on_interval()
             if expired:
                 raise exceptions.TimeoutError("The operation timed out.")
-            with _client.lent_cpu(blocks=True):
+            with _worker.lent_cpu(blocks=True):
                 time.sleep(min(interval, max(_FIRST_POLL + waited / 4, self._prefetcher.backlog()), timeout - waited if timeout else 0.5))
             self._prefetcher.drop_missing()
         if on_interval and meta["status"] != states.SUCCESS:

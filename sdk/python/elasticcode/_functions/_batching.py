@@ -5,15 +5,14 @@ from __future__ import annotations
 import asyncio
 import functools
 import inspect
-import sys
 import threading
 from collections import deque
 from collections.abc import Coroutine, Iterable, Mapping, Set
-from contextlib import nullcontext
 from contextvars import Context, copy_context
 from datetime import timedelta
 from typing import Any, Callable, NamedTuple, TypeVar
 
+from .. import _worker
 from .._durable import _scope
 from .._values import _time
 from ..errors import Refused
@@ -104,8 +103,7 @@ class _Batcher:
 
     async def _run(self, batch: list[_Request]) -> list[Any]:
         _scope.current.set(None)  # the batch is not part of its first caller's transaction
-        share_directory = getattr(sys.modules.get("flow_runner"), "share_directory", nullcontext)
-        with share_directory([request.context for request in batch]):
+        with _worker.share_directory([request.context for request in batch]):
             return await self._call([request.item for request in batch])
 
     async def _call(self, items: list[Any]) -> list[Any]:

@@ -6,6 +6,7 @@ import asyncio
 from collections import deque
 from typing import Any
 
+from .. import _worker
 from .._transport import _client, _encoding
 from .._values import _tags
 from ._pending import Pending
@@ -30,7 +31,7 @@ class Items:
 
     def __next__(self) -> Any:
         while not self._ready and not self._ended:
-            with _client.lent_cpu(blocks=True):
+            with _worker.lent_cpu(blocks=True):
                 self._keep(self._fetch(_client.POLL_TIMEOUT))
         return self._take(StopIteration)
 
@@ -39,7 +40,7 @@ class Items:
 
     async def __anext__(self) -> Any:
         while not self._ready and not self._ended:
-            with _client.lent_cpu():
+            with _worker.lent_cpu():
                 self._keep(await asyncio.to_thread(self._fetch, _ASYNC_WAIT))
         if not self._ready:
             await self._result

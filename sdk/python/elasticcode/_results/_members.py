@@ -8,6 +8,7 @@ import json
 from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
+from .. import _worker
 from .._transport import _client, _encoding
 from .._values import _tags
 from ._pending import Pending
@@ -31,7 +32,7 @@ class Members:
 
     def __next__(self) -> tuple[int, Any]:
         while self._waits():
-            with _client.lent_cpu(blocks=True):
+            with _worker.lent_cpu(blocks=True):
                 self._keep(*self._ask(_client.POLL_TIMEOUT))
         return self._take(StopIteration)
 
@@ -40,7 +41,7 @@ class Members:
 
     async def __anext__(self) -> tuple[int, Any]:
         while self._waits():
-            with _client.lent_cpu():
+            with _worker.lent_cpu():
                 self._keep(*await asyncio.to_thread(self._ask, _ASYNC_TURN))
         return self._take(StopAsyncIteration)
 

@@ -9,12 +9,12 @@ import os
 import re
 import socket
 import ssl
-import sys
 import time
 from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urljoin
 
+from .. import _worker
 from .._values import _edition
 from ..errors import Denied, FlowError, Full, Gone, NotFound, Refused, Timeout, Unreachable
 from . import _credentials, _discovery
@@ -34,7 +34,6 @@ _REQUIRED = {"Tasks/Run": "id", "Tasks/Submit": "id", "Tasks/SubmitBatch": "firs
 _CREATES_CALLS = frozenset(_REQUIRED) - {"Tasks/Result"}
 
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), check_circular=False).encode
-_NOT_LENT = contextlib.nullcontext()
 
 
 def new_key() -> str:
@@ -42,18 +41,6 @@ def new_key() -> str:
     random = os.urandom(10).hex()
     ms = f"{time.time_ns() // 1_000_000:012x}"
     return f"{ms[:8]}-{ms[8:]}-7{random[:3]}-{'89ab'[int(random[3], 16) & 3]}{random[4:7]}-{random[7:19]}"
-
-
-def lent_cpu(blocks: bool = False) -> contextlib.AbstractContextManager[None]:
-    """Returns the context for a wait. In a worker it lends the CPU, possibly to the awaited call.
-
-    blocks means that the wait blocks its thread, including any event loop on it.
-    """
-    lending = sys.modules.get("flow_runner.lending")  # only workers have it
-    if lending is None:
-        return _NOT_LENT
-    lent: contextlib.AbstractContextManager[None] = lending.LENT
-    return getattr(lending, "BLOCKS", lent) if blocks else lent
 
 
 def user() -> str:
@@ -69,7 +56,7 @@ class Endpoint:
 
     def __init__(self, url: str, headers: Mapping[str, str], context: ssl.SSLContext | None = None, max_idle: int = _MAX_IDLE) -> None:
         # A worker's token must never pass through a proxy.
-        own_node = "flow_runner" in sys.modules and os.environ.get("FLOW_API", "").rpartition("/")[2] == url.rpartition("/")[2]
+        own_node = _worker.is_present() and os.environ.get("FLOW_API", "").rpartition("/")[2] == url.rpartition("/")[2]
         self.route, self.headers = Route(url, direct=own_node), headers
         self.context = (context or _credentials.trust(url)) if self.route.tls else None
         self._heads: dict[str, bytes] = {}
@@ -242,7 +229,7 @@ class Request:
             if isinstance(outcome, dict):
                 return outcome
             if outcome:
-                with lent_cpu(blocks=True):
+                with _worker.lent_cpu(blocks=True):
                     time.sleep(outcome)
 
     def _attempt(self) -> dict[str, Any] | float:

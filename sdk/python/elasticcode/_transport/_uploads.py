@@ -6,10 +6,10 @@ import functools
 import hashlib
 import json
 import os
-import sys
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, BinaryIO, overload
 
+from .. import _worker
 from .._durable import _scope
 from .._values import _codec, _tags
 from .._values._files import Blob, Directory, File, Source, temporary_directory
@@ -87,8 +87,8 @@ class Uploads(_codec.Encoder):
             _transfer.delete(network, self.urls)
 
 
-def _outputs() -> Any:
-    outputs = getattr(sys.modules.get("flow_runner"), "current_outputs", lambda: None)()
+def _outputs() -> _worker.Outputs:
+    outputs = _worker.outputs()
     if outputs is None:
         raise Refused(
             "cannot store the data: no call is running in this process. Store data from the function's own process, before the function returns. If you already do, upgrade the node"

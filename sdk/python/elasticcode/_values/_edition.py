@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import os
-import sys
+
+from .. import _worker
 
 _local = 0  # the edition of testing.local, while it runs
 
 
 def own() -> int:
     """Returns the edition of this worker or of testing.local. Returns 0 in a client, which has none."""
-    return _local or (2 if os.environ.get("FLOW_EDITION") == "2" else int("flow_runner" in sys.modules))
+    return _local or (2 if os.environ.get("FLOW_EDITION") == "2" else int(_worker.is_present()))
 
 
 def use(edition: int) -> None:

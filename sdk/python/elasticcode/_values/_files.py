@@ -9,12 +9,12 @@ import io
 import os
 import shutil
 import stat
-import sys
 import time
 from binascii import a2b_base64
 from contextvars import ContextVar
 from pathlib import Path
 
+from .. import _worker
 from . import _formats
 from ._tags import BLOB, TEMPORARY
 
@@ -348,9 +348,7 @@ def _check_path(path: str) -> str:
 
 def temporary_directory() -> Path:
     """Creates a directory that is removed when the running call ends or, outside a call, when the process exits."""
-    runner = sys.modules.get("flow_runner")
-    owner = getattr(runner, "directory_owner", getattr(runner, "current_outputs", lambda: None))()  # older workers have only the latter
-    path = Path(_process_directory(os.getpid()) if owner is None else owner.directory(), os.urandom(8).hex())
+    path = Path(_worker.call_directory() or _process_directory(os.getpid()), os.urandom(8).hex())
     path.mkdir(parents=True)
     return path
 

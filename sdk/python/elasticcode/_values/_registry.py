@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import sys
+from .. import _worker
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     Registration = tuple[Any, Callable[[Any], Any], Callable[[Any], Any]]  # as_type, encode and decode
 
 # All copies of this module share the worker's dict.
-REGISTERED: dict[type, Registration] = getattr(sys.modules.get("flow_runner"), "registered", {})
+REGISTERED: dict[type, Registration] = _worker.registered_types
 JSON_TYPES = (str, int, float, bool, type(None), list, tuple, dict)
 
 

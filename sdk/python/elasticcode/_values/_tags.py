@@ -9,6 +9,8 @@ from __future__ import annotations
 import json
 import sys
 
+from .. import _worker
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, TypeVar
@@ -21,7 +23,7 @@ STORED = "/flow.v1.Blobs/"  # starts the URL of a stored blob
 TEMPORARY = ".flow-call-"  # starts the name of a call's temporary directory
 
 # Weak references, by ID, to the numpy and pandas objects that are sent as blobs. All copies of this module share them.
-_marked: dict[int, object] = getattr(sys.modules.get("flow_runner"), "blobs", {})
+_marked = _worker.marked_blobs
 
 
 def blob(value: T) -> T:

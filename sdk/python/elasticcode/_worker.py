@@ -1,0 +1,115 @@
+"""The package's interface to the worker that runs this process, if there is one.
+
+A worker provides the module flow_runner. It can belong to an older release than this package, so some of its members
+may be missing. See _durable._scope for the rules on imports.
+"""
+
+from __future__ import annotations
+
+import sys
+from contextlib import nullcontext
+from contextvars import ContextVar
+
+TYPE_CHECKING = False  # typing takes milliseconds to import
+if TYPE_CHECKING:
+    from contextlib import AbstractContextManager
+    from contextvars import Context
+    from typing import Any, Callable, Protocol
+
+    class Appender(Protocol):
+        """Stores the checkpoints and items of an attempt."""
+
+        def checkpoint(self, value: Any) -> None: ...
+        def last(self) -> Any: ...
+        def emit(self, value: Any) -> None: ...
+
+    class Outputs(Protocol):
+        """Stores the blobs and artifacts of an attempt."""
+
+        artifacts: dict[str, Any]
+
+        def store(self, contents: list[Any]) -> list[str]: ...
+        def directory(self) -> str: ...
+
+
+_NOT_LENT = nullcontext()
+
+
+def _runner() -> Any:
+    return sys.modules.get("flow_runner")
+
+
+# A worker loads its own copy of the package in addition to the installed one. Both copies share these objects.
+scope: ContextVar[Any] = getattr(_runner(), "scope", None) or ContextVar("scope", default=None)
+marked_blobs: dict[int, object] = getattr(_runner(), "blobs", {})
+registered_types: dict[type, Any] = getattr(_runner(), "registered", {})
+
+
+def is_present() -> bool:
+    """Reports whether this process is a worker, or was forked from one."""
+    return "flow_runner" in sys.modules
+
+
+def retire() -> None:
+    """Asks the worker to exit after the running call."""
+    if is_present():
+        _runner().retire()
+
+
+def report_progress(done: int, total: int, details: bytes) -> None:
+    """Publishes the running call's progress."""
+    if is_present():
+        _runner().progress(done, total, *([details] if details else []))  # older workers take no details
+
+
+def shutdown_deadline() -> int:
+    """Returns when the node will interrupt its calls, in microseconds since 1970, or 0 if it is not stopping."""
+    return getattr(_runner(), "stopping", lambda: 0)()
+
+
+def step_name() -> str:
+    """Returns the name of the running step, or "" outside a step."""
+    step: ContextVar[str] | None = getattr(_runner(), "step", None)
+    return "" if step is None else step.get()
+
+
+def appender() -> Appender | None:
+    """Returns the running call's Appender, or None outside a call."""
+    return getattr(_runner(), "appender", lambda: None)()
+
+
+def outputs() -> Outputs | None:
+    """Returns the running call's Outputs, or None outside a call."""
+    return getattr(_runner(), "current_outputs", lambda: None)()
+
+
+def call_directory() -> str | None:
+    """Returns the path for the temporary files of the running call or batch, or None outside a call. It may not exist yet."""
+    owner = getattr(_runner(), "directory_owner", outputs)()
+    return None if owner is None else owner.directory()
+
+
+def share_directory(callers: list[Context]) -> AbstractContextManager[object]:
+    """Returns a context in which temporary files belong to all callers of a batch."""
+    return getattr(_runner(), "share_directory", nullcontext)(callers)
+
+
+def flush_before_results(flush: Callable[[], None]) -> bool:
+    """Makes the worker call flush before it reports each result. Returns False if the worker cannot do that."""
+    runner = _runner()
+    if not hasattr(runner, "flush"):
+        return False
+    runner.flush = flush
+    return True
+
+
+def lent_cpu(blocks: bool = False) -> AbstractContextManager[None]:
+    """Returns the context for a wait. In a worker it lends the CPU, possibly to the awaited call.
+
+    blocks means that the wait blocks its thread, including any event loop on it.
+    """
+    lending = sys.modules.get("flow_runner.lending")
+    if lending is None:
+        return _NOT_LENT
+    lent: AbstractContextManager[None] = lending.LENT
+    return getattr(lending, "BLOCKS", lent) if blocks else lent
