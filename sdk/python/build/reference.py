@@ -68,7 +68,7 @@ SECTIONS = (
 # Methods that only the package calls.
 INTERNAL = ("Local.ask", "Local.call", "Local.__init__", "Items.__init__")
 # Base classes that are implementation details.
-HIDDEN_BASES = ("Generic", "Sockets", "_Amounts", "_client.Here")
+HIDDEN_BASES = ("Generic", "CallHandle", "Sockets", "_Amounts", "_client.Here")
 
 Function = (ast.FunctionDef, ast.AsyncFunctionDef)
 

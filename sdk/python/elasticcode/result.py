@@ -5,37 +5,32 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import sys
-import threading
 import time
 import warnings
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Callable, Generic, NoReturn, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
 
 from . import _hints, _worker
 from ._background import _mux
 from ._background._group import ENDS, Group, Listener
-from ._durable import _scope
 from ._results import _answers, _notebook
+from ._results._child import METHODS_CANNOT_WAIT as METHODS_CANNOT_WAIT
+from ._results._child import ChildHandle
+from ._results._handle import CallHandle, forbid_in_durable
 from ._results._items import Items
+from ._results._keys import find_call
 from ._results._members import Members
 from ._results._progress import Progress, progress_of
 from ._transport import _client, _editions, _encoding
 from ._values import _tags, _time
-from .errors import Cancelled, FlowError, Gone, NotFound, Refused, Timeout, remote_error
+from .errors import Cancelled, FlowError, Gone, NotFound, Refused, Timeout
 
 if TYPE_CHECKING:
-    from ._durable._replay import Execution
     from ._durable._transaction import Request, Transaction
-    from ._results._declared import Declared
     from ._values._files import File
 
 R = TypeVar("R")
-
-_REPORT_WAIT_AFTER = 0.25  # seconds; a report costs a log entry
-METHODS_CANNOT_WAIT = (
-    "an actor method cannot wait for a call, because the call is sent only after this method has returned; use submit(…) without waiting, or make the method @durable and await it"
-)
 
 
 class _Text(str):
@@ -45,7 +40,7 @@ class _Text(str):
         return str(self)
 
 
-class Result(Generic[R]):
+class Result(CallHandle, Generic[R]):
     """A handle to a call or workflow that was sent. `Result(id)` creates a handle to an existing call, in any process
     or on any machine. `Result(key=…)` finds a call by its idempotency key. If calls to several sockets have that key,
     pass `socket` to select one.
@@ -53,16 +48,13 @@ class Result(Generic[R]):
     `get()` waits and returns the value, or raises the function's exception. In a coroutine, use `await result`.
     """
 
-    _index = 0
-    _failure: FlowError | None = None  # the rebuilt exception, or the error that ended a callback's wait
     _callbacks: tuple[tuple[Callable[[Any], object], Listener], ...] = ()
-    _declared: Declared | None = None  # set if the caller knows the function
 
     def __init__(self, id: str = "", *, key: str | None = None, socket: str | Callable[..., Any] | None = None, network: _client.Network | None = None) -> None:
         if key is not None and id or key is None and socket is not None:
             raise Refused("these arguments cannot be combined: use Result(ID), Result(key=KEY) or Result(key=KEY, socket=SOCKET)")
         if key is not None:
-            id = _find(network or _client.current(), str(key), socket)
+            id = find_call(network or _client.current(), str(key), socket)
         if not id:
             raise Refused(f"{id!r} is not a valid call ID; use the id of the Result that submit() returns")
         self._group = Group(network, id)
@@ -72,26 +64,6 @@ class Result(Generic[R]):
         result = cls.__new__(cls)
         result._group, result._index = group, index
         return result
-
-    @property
-    def _id(self) -> str:
-        """The call's id, or "" until it is durable."""
-        group, index = self._group.locate(self._index)
-        return group.id(index)
-
-    @property
-    def _call(self) -> Mapping[str, Any] | None:
-        """The call's outcome, if this process has it."""
-        group, index = self._group.locate(self._index)
-        return group.outcomes.get(index)
-
-    @property
-    def _error(self) -> FlowError | None:
-        group, index = self._group.locate(self._index)
-        call = group.outcomes.get(index)
-        if self._failure is None and call is not None and call["state"] != "finished":
-            self._failure = remote_error(call.get("error") or {"type": call["state"]}, call)
-        return self._failure or group.error
 
     @property
     def id(self) -> str:
@@ -141,14 +113,6 @@ class Result(Generic[R]):
         self._store(call)
         return call
 
-    def _local(self) -> bool:
-        return isinstance(self._group.network or _client.current(), _client.Here)
-
-    def _is_settled(self) -> bool:
-        """Reports whether this process already has the outcome."""
-        group, index = self._group.locate(self._index)
-        return index in group.outcomes or group.error is not None or self._failure is not None
-
     def done(self) -> bool:
         """Reports whether the call has completed, without waiting for it."""
         if not self._id:
@@ -173,7 +137,7 @@ class Result(Generic[R]):
         """Waits like `get()`, and returns the call's error, or `None` if it succeeded."""
         if not self._is_settled():
             try:
-                self._wait(None if timeout is None else _time.seconds(timeout))
+                self._wait(None if timeout is None else _time.seconds(timeout), _notebook.LiveTree.of(self))
             except KeyboardInterrupt as interrupt:
                 if self._id and sys.version_info >= (3, 11):
                     interrupt.add_note(f"call {self._id} is still running: use Result({self._id!r}).get() or .cancel()")
@@ -183,84 +147,10 @@ class Result(Generic[R]):
             error._seen = True
         return error
 
-    def _wait(self, timeout: float | None) -> None:
-        moving = _notebook.LiveTree.of(self)
-        with _worker.lent_cpu(blocks=True):
-            if timeout is None and (parent := _mux.owner().partition("/")[0]):
-                self._wait_as_parent(parent)
-                return
-            seen = self._wait_at_most(timeout, moving)
-            if not self._is_settled():
-                raise Timeout(f"call {self._id or 'that is being sent'} has not completed after {timeout:g} s{self._why(seen)}; this timeout does not cancel the call")
-
-    def _wait_as_parent(self, parent: str) -> None:
-        """Waits in a function. If the call is slow, tells the node who is waiting, so that it can detect a deadlock."""
-        pause = _REPORT_WAIT_AFTER
-        while True:
-            self._wait_at_most(pause, None)
-            if self._is_settled():
-                return
-            if self._id:
-                self._store((self._group.network or _client.current()).ask("Tasks/Result", {"id": self._id, "timeout": 1}, 0.001, parent=parent))
-            pause = min(2 * pause, _client.POLL_TIMEOUT)
-
-    def _wait_at_most(self, timeout: float | None, moving: _notebook.LiveTree | None) -> Mapping[str, Any]:
-        """Waits for the outcome, and returns the node's last description of the call."""
-        until = float("inf") if timeout is None else time.monotonic() + timeout
-        mux = _mux.current()
-        seen: Mapping[str, Any] = {}
-        if not self._id:
-            mux.wait_accepted(self._group, self._index, None if timeout is None else max(timeout, 0.001))
-        if self._id and not moving and (group := self._group.locate(self._index)[0]).following and group.mux is mux:
-            _forbid_in_durable()
-            mux.prefetcher.fetch(group, until - time.monotonic())
-        if self._id and self._group.locate(self._index)[0].count > 1:
-            self._wait_in_batch(mux, until)
-        while self._id and not self._is_settled():
-            wait = min(moving.pause if moving else _client.POLL_TIMEOUT, _client.POLL_TIMEOUT, max(until - time.monotonic(), 0.001))
-            seen = self._ask("Tasks/Result", {"id": self._id, "timeout": max(1, int(wait * 1000))}, wait)
-            self._store(seen)
-            if moving:
-                moving.draw()
-            if time.monotonic() >= until:
-                break
-        return seen
-
-    def _wait_in_batch(self, mux: _mux.Mux, until: float) -> None:
-        """Waits through the I/O thread, which fetches the outcomes of the whole batch."""
-        signal = _mux.Signal()
-        if mux.listen(self._group, self._index, signal):
-            try:
-                mux.block(signal, until - time.monotonic())
-            finally:
-                mux.unlisten(self._group, self._index, signal)
-        if signal.error is not None:
-            raise signal.error
-
-    def _why(self, call: Mapping[str, Any]) -> str:
-        """Describes what a call is waiting for. If it returned a workflow, the workflow has more detail."""
-        if call.get("workflow"):
-            with contextlib.suppress(FlowError):
-                call = (self._group.network or _client.current()).ask("Tasks/GetCall", {"id": call["workflow"]}, patience=0)
-        return f" ({call['waiting']})" if call.get("waiting") else ""
-
-    def _ask(self, method: str, request: dict[str, Any], wait: float = 0.0) -> dict[str, Any]:
-        _forbid_in_durable()
-        return (self._group.network or _client.current()).ask(method, request, wait)
-
-    @staticmethod
-    def _is_outcome(call: Mapping[str, Any]) -> bool:
-        """Reports whether a response has all that get() needs. Some responses omit a large result."""
-        return call.get("state") in ENDS and ("result" in call or "resultSize" not in call)
-
-    def _store(self, call: Mapping[str, Any]) -> None:
-        if self._is_outcome(call):
-            _mux.current().settle(self._group, self._index, call)
-
     def _listen(self, listener: Listener) -> bool:
         """Adds a listener for the call's end. Returns False if the call has ended already."""
         if self._group.mux is None and not self._is_settled() and self._local():
-            self._wait(None)  # testing.local runs the call now, or raises
+            self._wait(None, _notebook.LiveTree.of(self))  # testing.local runs the call now, or raises
         return self._failure is None and _mux.current().listen(self._group, self._index, listener)
 
     def add_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
@@ -299,7 +189,7 @@ class Result(Generic[R]):
 
     def __await__(self) -> Generator[Any, None, R]:
         if not self._is_settled():
-            _forbid_in_durable()
+            forbid_in_durable()
             mux = _mux.current()
             future = mux.future()
             try:
@@ -341,7 +231,7 @@ class Result(Generic[R]):
         return Items(self, offset)
 
     async def __aiter__(self) -> AsyncIterator[Any]:
-        _forbid_in_durable()
+        forbid_in_durable()
         if await asyncio.to_thread(self._is_generator):
             async for item in self.items():
                 yield item
@@ -548,123 +438,8 @@ class Result(Generic[R]):
         return f"<Result {self._id or '…'}: {stands}>"
 
 
-class Child(Result[R]):
+class Child(ChildHandle[R], Result[R]):
     """The Result of a call that a method or durable function has submitted. asyncio.wait() can use it as a future."""
-
-    def __init__(self, transaction: Transaction, request: Request) -> None:
-        self._transaction, self._request = transaction, request
-        self._watches: list[tuple[Callable[[Any], object], asyncio.Future[None]]] = []
-
-    def _execution(self) -> Execution:
-        if not self._transaction.durable:
-            raise Refused(METHODS_CANNOT_WAIT)
-        if _scope.current.get() is not self._transaction:
-            raise Refused("this Result cannot be used here, because it belongs to another durable call; do not keep a Result in a global variable")
-        return cast("Execution", self._transaction)
-
-    def _refuse(self, what: str, instead: str) -> NoReturn:
-        self._execution()
-        raise Refused(f"{what} is not available in a durable function; {instead}")
-
-    def __await__(self) -> Generator[Any, None, R]:
-        yield from self._execution().wait(self._request)
-        return self.result()
-
-    def result(self, timeout: float | str | None = None) -> R:
-        error = self.exception()
-        if error is not None:
-            raise error
-        assert self._request.outcome is not None
-        value = self._request.outcome.get("value")
-        return cast(R, value if self._declared is None else self._declared.convert(value))
-
-    def exception(self, timeout: float | str | None = None) -> FlowError | None:
-        execution, outcome = self._execution(), self._request.outcome
-        if outcome is None:
-            self._refuse("blocking on a call", "write `await result`")
-        if self._failure is None and outcome["state"] != "FINISHED":
-            state = outcome["state"].lower()
-            self._failure = remote_error(outcome.get("error") or {"type": state}, {"state": state})
-            execution.retrieve(self._request, self._failure)
-        return self._failure
-
-    def done(self) -> bool:
-        self._execution()
-        return self._request.outcome is not None
-
-    def cancelled(self) -> bool:
-        return self._request.outcome is not None and self._request.outcome["state"] == "CANCELLED"
-
-    def cancel(self, reason: str = "", *, force: bool = False) -> str:
-        if force:
-            self._refuse("cancel(force=True)", "use cancel(), and await the Result")
-        self._execution().cancel(self._request)
-        return "running" if self._request.outcome is None else str(self._request.outcome["state"]).lower()
-
-    def add_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
-        future = self._execution().watch(self._request)
-        future.add_done_callback(lambda _: future.cancelled() or callback(self))
-        self._watches.append((callback, future))
-
-    def remove_done_callback(self, callback: Callable[[Result[R]], object]) -> None:
-        for kept, future in self._watches:
-            if kept == callback:
-                future.cancel()
-        self._watches = [watch for watch in self._watches if watch[0] != callback]
-
-    def _receiver(self) -> tuple[Transaction, str | Request] | None:
-        running = _answers.transaction()
-        return (running, self._request) if running is self._transaction else None
-
-    def get(self, timeout: float | str | None = None) -> R:
-        self._refuse("get()", "write `await result`, or `await asyncio.wait_for(result, seconds)`")
-
-    @property
-    def id(self) -> str:
-        self._refuse("a call's id", "let the call return its this_call().id, or pass it this_call().uuid()")
-
-    @property
-    def state(self) -> str:
-        self._refuse("a call's state", "use done(), or write `await result`")
-
-    @property
-    def _group(self) -> NoReturn:  # type: ignore[override]
-        self._refuse("this operation", "a Result supports only await, done() and cancel() in a durable function")
-
-    def __hash__(self) -> int:
-        """Returns a hash that is the same in every replay."""
-        fields = self._request.fields
-        return int(fields["digest"][:12], 16) + int(fields["ordinal"]) if "digest" in fields else id(self)
-
-    def __repr__(self) -> str:
-        return f"<Result of {self._request.fields.get('target', 'a workflow')}>"
-
-    _repr_html_ = __repr__
-
-
-def _forbid_in_durable() -> None:
-    running = _scope.current.get()
-    if running is not None and running.durable:
-        raise Refused("a @durable function can only access calls that it submitted itself; move this code to an ordinary task and call that task")
-
-
-def _find(network: _client.Network, key: str, socket: Any) -> str:
-    """Returns the ID of the call with an idempotency key."""
-    _forbid_in_durable()
-    if not key:
-        raise Refused("the key must not be empty")
-    mux = _mux.current()
-    for _, group, index in mux.unsent(threading.get_ident()):  # this thread may have just submitted the call
-        mux.wait_accepted(group, index)
-    name = socket if socket is None or isinstance(socket, str) else getattr(socket, "name", None) or f"{socket.__module__}.{socket.__qualname__}"
-    found = network.ask("Tasks/FindCalls", {"key": key}).get("calls", ())
-    # On an older network, a call with a policy is a workflow, which has no socket.
-    calls = [call for call in found if name in (None, call.get("name"))] or [call for call in found if call.get("isWorkflow")]
-    if not calls:
-        raise NotFound(f"no call{f' of {name}' if name else ''} has the key {key}")
-    if len(calls) > 1:
-        raise Refused(f"several calls have the key {key}; select one with socket=: {', '.join(str(call.get('name')) for call in calls)}")
-    return str(calls[0]["id"])
 
 
 def _path(path: object) -> str:

@@ -13,9 +13,11 @@ from typing import Any, TypeVar
 from .. import _worker
 from .._background._group import Group
 from .._durable import _scope
+from .._results._keys import find_call
+from .._results._notebook import LiveTree
 from .._transport import _client, _editions, _encoding, _policy
 from ..errors import NotFound, Refused, Timeout
-from ..result import Result, _find
+from ..result import Result
 
 R = TypeVar("R")
 
@@ -110,7 +112,7 @@ class Promised(Result[R]):
     def _look(self) -> bool:
         if self._found is None:
             try:
-                self._found = Group(None, _find(_client.current(), self._key, self._socket))
+                self._found = Group(None, find_call(_client.current(), self._key, self._socket))
             except NotFound:
                 return False
         return True
@@ -139,10 +141,10 @@ class Promised(Result[R]):
     def _is_settled(self) -> bool:
         return self._found is not None and super()._is_settled()
 
-    def _wait(self, timeout: float | None) -> None:
+    def _wait(self, timeout: float | None, moving: LiveTree | None) -> None:
         began = time.monotonic()
         self._appear(timeout)
-        super()._wait(None if timeout is None else max(timeout - (time.monotonic() - began), 0.001))
+        super()._wait(None if timeout is None else max(timeout - (time.monotonic() - began), 0.001), moving)
 
     def done(self) -> bool:
         return self._look() and super().done()

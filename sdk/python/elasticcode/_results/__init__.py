@@ -1,1 +1,1 @@
-"""The parts of a Result: its items, members, progress and notebook display."""
+"""The parts of a Result: its outcome, items, members, progress and notebook display."""
