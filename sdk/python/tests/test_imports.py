@@ -24,7 +24,6 @@ def relative_imports(node, package):
     """Yields the dotted names that relative imports refer to, also inside functions."""
     if isinstance(node, ast.ImportFrom) and node.level:
         base = [*package[: len(package) - node.level + 1], *([node.module] if node.module else [])]
-        yield ".".join(base)
         yield from (".".join([*base, alias.name]) for alias in node.names)
     for child in ast.iter_child_nodes(node):
         yield from relative_imports(child, package)
@@ -33,7 +32,12 @@ def relative_imports(node, package):
 def import_graph(root):
     """Returns the modules below root, each with those that it imports."""
     files = {".".join(file.relative_to(root).with_suffix("").parts): file for file in root.rglob("*.py")}
-    return {name: files.keys() & relative_imports(ast.parse(file.read_text("utf-8")), name.split(".")[:-1]) for name, file in files.items()}
+
+    def module_of(name):
+        parent = name.split(".")[:-1]
+        return next(filter(files.get, (name, f"{name}.__init__", ".".join(parent), ".".join([*parent, "__init__"]))), None)
+
+    return {name: set(map(module_of, relative_imports(ast.parse(file.read_text("utf-8")), name.split(".")[:-1]))) - {None} for name, file in files.items()}
 
 
 def cycle(graph):

@@ -34,4 +34,4 @@ def share_directory(callers: list) -> Any:
     """Returns a context manager in which temporary files belong to all callers, which are contextvars.Context objects."""
     from .batch_files import BatchDirectory
 
-    return BatchDirectory([caller.run(directory_owner) for caller in callers])
+    return BatchDirectory([caller.run(directory_owner) for caller in callers], batch_directory)

@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 from itertools import count
 
-from . import batch_directory
 from .bundled._values._tags import TEMPORARY
 from .pipe import SEND_LOCK
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from contextvars import ContextVar
     from typing import Any
 
 NUMBERS = count()
@@ -19,7 +19,8 @@ NUMBERS = count()
 class BatchDirectory:
     """The temporary directory of one batch. Its users are the running batch and the owners of its callers' files."""
 
-    def __init__(self, owners: list[Any]):
+    def __init__(self, owners: list[Any], current: ContextVar[Any]):
+        self.current = current  # holds the running batch's directory
         self.shared: list[BatchDirectory] = []  # of the batches that this batch has called
         with SEND_LOCK:
             owners = [owner for owner in owners if owner is not None and not owner.closed]
@@ -35,7 +36,7 @@ class BatchDirectory:
         return not self.users
 
     def __enter__(self) -> None:
-        batch_directory.set(self if self.home else None)  # in the context of the batch's own task
+        self.current.set(self if self.home else None)  # in the context of the batch's own task
 
     def __exit__(self, *_: object) -> None:
         self.release()
