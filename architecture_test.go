@@ -245,6 +245,19 @@ func TestLeaderAndAgentDoNotImportEachOther(t *testing.T) {
 	}
 }
 
+// commandFamilies are the packages below cmd/flowcli that define commands.
+var commandFamilies = []string{"backup", "check", "compose", "dev", "doctor", "reproduce", "workflow"}
+
+func TestOnlyMainImportsCommandFamilies(t *testing.T) {
+	for _, p := range list(t, "./cmd/flowcli/...") {
+		for _, family := range commandFamilies {
+			if p.short() != "cmd/flowcli" && slices.Contains(p.Imports, modulePath+"/cmd/flowcli/"+family) {
+				t.Errorf("%s imports cmd/flowcli/%s; move the shared code to a package without commands", p.short(), family)
+			}
+		}
+	}
+}
+
 // servicesOfTheAPI are its packages with methods that clients call. Those beside them have
 // what several services share, and know none of them.
 var servicesOfTheAPI = []string{"bulk", "calls", "tasks", "letters", "objects", "stream", "listen", "journals", "keyed", "webhooks"}

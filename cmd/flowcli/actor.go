@@ -16,8 +16,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/literal"
 	"github.com/elasticcode/flow/cmd/flowcli/table"
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -39,7 +42,7 @@ func newActorLs(c *cli) *cobra.Command {
 		Use:               "ls [CLASS]",
 		Short:             "List actor classes, or the stored actors of one class",
 		Example:           "flowcli actor ls\nflowcli actor ls shop.Cart\nflowcli -o jsonl actor ls shop.Cart",
-		Args:              oneAnd("to show one actor, run: flowcli actor show CLASS %s"),
+		Args:              command.OneAnd("to show one actor, run: flowcli actor show CLASS %s"),
 		ValidArgsFunction: c.completeClasses,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			net, err := c.connectToLook()
@@ -144,7 +147,7 @@ func (c *cli) takesActor(cmd *cobra.Command, more bool, run func(ctx context.Con
 // state. A merge fails if the state changes in the meantime.
 func (c *cli) stateRequest(cmd *cobra.Command, actor *client.Actor, words []string) (request *messages.SetActorRequest, err error) {
 	request = &messages.SetActorRequest{Class: actor.Class, ActorId: actor.ID}
-	if name, _, found := strings.Cut(words[0], "="); !found || !isIdentifier(name) {
+	if name, _, found := strings.Cut(words[0], "="); !found || !literal.IsIdentifier(name) {
 		switch {
 		case len(words) > 1:
 			return nil, hinted{noArguments(cmd, words[1:]), "quote the JSON object, or pass only NAME=VALUE pairs"}
@@ -156,11 +159,11 @@ func (c *cli) stateRequest(cmd *cobra.Command, actor *client.Actor, words []stri
 		return request, err
 	}
 	for _, word := range words {
-		if name, _, found := strings.Cut(word, "="); !found || !isIdentifier(name) {
+		if name, _, found := strings.Cut(word, "="); !found || !literal.IsIdentifier(name) {
 			return nil, messages.Errorf(messages.Invalid, cmd.CommandPath(), word, "expected NAME=VALUE").WithHint("quote values that contain spaces")
 		}
 	}
-	changes, err := c.answerOf(cmd, words)
+	changes, err := workflow.ParseAnswer(commandEnv{c}, cmd, words)
 	if err != nil {
 		return nil, err
 	}

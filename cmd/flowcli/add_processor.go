@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -93,5 +94,5 @@ func slotFlags(flags *pflag.FlagSet) {
 	argv.Short(flags, "workers", "w")
 	argv.Short(flags, "cpus", "cs")
 	argv.SmallNumber(flags, "commit", "concurrency")
-	flags.Lookup("concurrency").Annotations[listedShortKey] = []string{"w"}
+	flags.Lookup("concurrency").Annotations[command.ListedShortKey] = []string{"w"}
 }

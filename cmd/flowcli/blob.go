@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -112,7 +113,7 @@ func newTaskArtifacts(c *cli) *cobra.Command {
 		var rows [][]string
 		for _, name := range slices.Sorted(maps.Keys(artifacts)) {
 			b := artifacts[name]
-			found, rows = append(found, namedBlob{Blob: b, name: name}), append(rows, []string{name, b.Type, bytesText(int64(b.Size))})
+			found, rows = append(found, namedBlob{Blob: b, name: name}), append(rows, []string{name, b.Type, display.Bytes(int64(b.Size))})
 		}
 		switch {
 		case c.saveTo != "":

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/literal"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -28,7 +29,7 @@ const directoryTag = "$flow.dir"
 func (c *cli) attach(ctx context.Context, request *messages.RunRequest, files []string) error {
 	for _, file := range files {
 		name, path, named := strings.Cut(file, "=")
-		if name = norm.NFKC.String(name); !named || !isIdentifier(name) {
+		if name = norm.NFKC.String(name); !named || !literal.IsIdentifier(name) {
 			name, path = "", file
 		}
 		if _, twice := request.Named[name]; twice {

@@ -3,6 +3,7 @@ package main
 import (
 	"testing"
 
+	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -18,7 +19,7 @@ func TestKeyResolvesWithinItsSocket(t *testing.T) {
 	}
 	for name, want := range map[string]string{"a": f.calls[0].Id, "b": f.calls[1].Id, "c": ""} {
 		socket := &messages.Object{Id: "id of " + name, Name: name, Spec: &messages.Object_Socket{Socket: &messages.Socket{Partition: 1}}}
-		id, call := callOfKey(t.Context(), net, socket, "ORDER-7")
+		id, call := callinfo.ByKey(t.Context(), net, socket, "ORDER-7")
 		if call.GetId() != want || call != nil && id != want || call == nil && id == first.String() {
 			t.Errorf("socket %s: got %s, %v; want %q", name, id, call, want)
 		}

@@ -8,11 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
 	"github.com/elasticcode/flow/messages"
 )
-
-// theLast is the ID alias for the user's latest call, or latest workflow in workflow commands.
-const theLast = "last"
 
 const (
 	maxScannedCalls = 50_000 // calls searched for "last", including workflow steps and calls created by plugs
@@ -27,12 +25,12 @@ func (c *cli) resolveCall(cmd *cobra.Command, given string) (string, error) {
 	}
 	net, err := c.connectToLook()
 	if err != nil {
-		if given == theLast || isShortID(given) {
+		if given == theLast || callinfo.IsShortID(given) {
 			return "", err
 		}
 		return "", wrong
 	}
-	if isShortID(given) {
+	if callinfo.IsShortID(given) {
 		var id string
 		if id, wrong = net.Resolve(cmd.Context(), given); wrong == nil {
 			return id, nil
@@ -54,16 +52,9 @@ func (c *cli) resolveCall(cmd *cobra.Command, given string) (string, error) {
 	return "", wrong
 }
 
-// isShortID reports whether text has the form of an abbreviated call ID.
-func isShortID(text string) bool {
-	_, notFull := messages.ParseCallID(text)
-	_, err := messages.ParseIDPattern(text)
-	return notFull != nil && err == nil
-}
-
 // expandID returns the full ID for a short call ID, and any other text unchanged.
 func expandID(ctx context.Context, net *client.Client, text string) (string, error) {
-	if !isShortID(text) {
+	if !callinfo.IsShortID(text) {
 		return text, nil
 	}
 	return net.Resolve(ctx, text)
@@ -97,7 +88,7 @@ func onlyOpenRun(cmd *cobra.Command, net *client.Client, name string) (string, e
 	}
 	list := ""
 	for _, call := range open[:min(len(open), shown)] {
-		list += fmt.Sprintf("\n  %s  owned by %s, since %s%s", call.Id, call.Owner, clock(call.Received), whyWaiting(call))
+		list += fmt.Sprintf("\n  %s  owned by %s, since %s%s", call.Id, call.Owner, clock(call.Received), callinfo.WhyWaiting(call))
 	}
 	if more != nil {
 		list += "\n  and more: flowcli workflow ls " + name + " --unfinished"

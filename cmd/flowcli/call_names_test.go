@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -81,7 +82,7 @@ func TestSpawnInfersOnlyModule(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, args := range [][]string{{"init", "--quiet"}, {"add", name}, {"-c", "user.name=a", "-c", "user.email=a@b.c", "commit", "--quiet", "-m", name}} {
-			if _, err := git(t.Context(), top, args...); err != nil {
+			if _, err := worktree.Git(t.Context(), top, args...); err != nil {
 				t.Fatal(err)
 			}
 		}

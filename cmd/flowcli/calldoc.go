@@ -145,18 +145,6 @@ func eventsDocument(events []*messages.Event) []document.Object {
 	return list
 }
 
-// stateOf is a call's state in the words that people read.
-func stateOf(c *messages.CallInfo) string { return lower(c.State) }
-
-// hasEnded says that a call's state is final.
-func hasEnded(c *messages.CallInfo) bool {
-	switch stateOf(c) {
-	case "finished", "failed", "cancelled", "expired":
-		return true
-	}
-	return false
-}
-
 // awaitsDocument has the events that a workflow waits for.
 func awaitsDocument(awaits []*messages.Awaited) []document.Object {
 	var all []document.Object

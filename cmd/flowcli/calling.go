@@ -13,7 +13,9 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 )
@@ -227,7 +229,7 @@ func goingOn(call *messages.CallInfo, failed error) error {
 func fileOnlyHere(failure *messages.Failure) string {
 	_, quoted, found := strings.Cut(failure.GetMessage(), "No such file or directory: ") // as Python's OSError has it
 	name := strings.Trim(quoted, `'"`)
-	if !found || filepath.IsAbs(name) || !isLocalFile(name) {
+	if !found || filepath.IsAbs(name) || !worktree.IsFile(name) {
 		return ""
 	}
 	whole, _ := filepath.Abs(name) // without a current directory there is no hint
@@ -271,8 +273,8 @@ func (f callFailed) Error() string {
 	case failure.Type == stateOf(f.call): // of one that expired
 		return what + ": " + failure.Message
 	case failure.Path != "": // of a workflow: the part that failed
-		return what + " at " + tree.Place(failure.Path) + ": " + failureText(failure)
+		return what + " at " + tree.Place(failure.Path) + ": " + callinfo.FailureText(failure)
 	default:
-		return what + ": " + failureText(failure)
+		return what + ": " + callinfo.FailureText(failure)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -117,7 +118,7 @@ func (n *treeNode) pruned(levels int) *treeNode {
 	kept := *n
 	kept.children = nil
 	if levels == 0 && len(n.children) > 0 {
-		kept.children = []*treeNode{{label: fmt.Sprintf("… %s below: flowcli ls call %s --tree", counted(int64(n.below()), "call"), n.call.Id)}}
+		kept.children = []*treeNode{{label: fmt.Sprintf("… %s below: flowcli ls call %s --tree", display.Counted(int64(n.below()), "call"), n.call.Id)}}
 		return &kept
 	}
 	for i, child := range n.children {

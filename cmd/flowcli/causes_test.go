@@ -3,6 +3,7 @@ package main
 import (
 	"testing"
 
+	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -16,7 +17,7 @@ func TestPausedComesFromTheCause(t *testing.T) {
 		{"", "paused; 1 step ended, 0 under way", true}, // an earlier release
 		{"", "1 step ended, 0 under way", false},
 	} {
-		if got := isPaused(&messages.CallInfo{IsWorkflow: true, State: "running", Cause: c.cause, Waiting: c.waiting}); got != c.want {
+		if got := callinfo.IsPaused(&messages.CallInfo{IsWorkflow: true, State: "running", Cause: c.cause, Waiting: c.waiting}); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/client/credentials"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -53,15 +54,11 @@ const reach = time.Second
 
 func newCLI(w world) *cli { return &cli{world: w} }
 
-// lookPatience is how long a verb that only looks goes on while no node can
-// answer: people who ask what is wrong should not have to wait to hear it.
-const lookPatience = 2 * time.Second
-
 // connectToLook is connect for verbs that only look.
 func (c *cli) connectToLook() (*client.Client, error) {
 	c.awaitLocalNode()
 	if c.patience == 0 {
-		c.patience = lookPatience
+		c.patience = command.ReadTimeout
 	}
 	return c.connect()
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -116,7 +117,7 @@ var workerColumns = standard(
 	number("Slot", func(o *messages.Object) int64 { return int64(o.GetWorker().GetSlot()) }),
 	number("PID", func(o *messages.Object) int64 { return int64(o.GetWorker().GetProcess()) }),
 	text("Now", func(o *messages.Object) string { return o.GetWorker().GetState() }),
-	text("Memory", func(o *messages.Object) string { return bytesText(o.GetWorker().GetMemory()) }),
+	text("Memory", func(o *messages.Object) string { return display.Bytes(o.GetWorker().GetMemory()) }),
 	text("CPU Time", func(o *messages.Object) string {
 		return fmt.Sprintf("%.1f s", float64(o.GetWorker().GetCputime())/1000)
 	}),
@@ -199,12 +200,4 @@ func commitOf(o *messages.Object) string {
 		return short(p.Serving.Commit) + ", " + state + " canary " + short(p.GetResolvedCommit())
 	}
 	return short(p.Serving.Commit) + ", next " + short(p.GetResolvedCommit())
-}
-
-// short is a commit's hash as people write it.
-func short(hash string) string {
-	if len(hash) > 12 {
-		return hash[:12]
-	}
-	return hash
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -154,18 +155,15 @@ func overrideCure(o *messages.Object) string {
 // packageCure says how a module comes to a package that it imports and that is not there. "": that is not what fails.
 func packageCure(o *messages.Object) string {
 	if strings.Contains(o.Message, "Downloading elasticcode-") {
-		return "workers already include elasticcode, and the package of that name in the index is unrelated; remove it from the repository's requirements" + andCommit
+		return "workers already include elasticcode, and the package of that name in the index is unrelated; remove it from the repository's requirements" + worktree.CommitHint
 	}
 	_, rest, _ := strings.Cut(o.Message, "ModuleNotFoundError: No module named '")
 	name, _, found := strings.Cut(rest, "'")
 	if !found {
 		return ""
 	}
-	return fmt.Sprintf("if %s is a third-party package, add it to the repository's requirements.txt", name) + andCommit
+	return fmt.Sprintf("if %s is a third-party package, add it to the repository's requirements.txt", name) + worktree.CommitHint
 }
-
-// andCommit ends a hint about a file of a repository.
-const andCommit = " and commit the change"
 
 // processorFailed is the error of a processor that will not run; the last
 // lines of its build stand in the message.

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/cmd/flowcli/bash"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -80,7 +81,7 @@ func (c *cli) completeCalls(of *cobra.Command) {
 func (c *cli) completeNameFlags(of *cobra.Command) {
 	for _, cmd := range of.Commands() {
 		c.completeNameFlags(cmd)
-		if flag := cmd.Flags().Lookup("name"); flag == nil || !strings.HasPrefix(flag.Usage, meantName) || cmd.ValidArgsFunction == nil {
+		if flag := cmd.Flags().Lookup("name"); flag == nil || !strings.HasPrefix(flag.Usage, command.NameUsage) || cmd.ValidArgsFunction == nil {
 			continue
 		}
 		words := cmd.ValidArgsFunction
@@ -144,5 +145,5 @@ func (c *cli) completeFields(cmd *cobra.Command) {
 }
 
 func (c *cli) register(cmd *cobra.Command, flag string, complete completer) {
-	_ = cmd.RegisterFlagCompletionFunc(flag, complete) // registered already: the same again
+	command.CompleteFlag(cmd, flag, complete)
 }

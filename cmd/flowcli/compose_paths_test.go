@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 )
 
 // Every spelling of a relative path must work, and the rest of the file must stay unchanged.
@@ -18,7 +20,7 @@ func TestComposeResolvesRepositoryRelativeToFile(t *testing.T) {
 		"  - {name: d, gitrepo: <\"./\">, description: .}\r\n" +
 		"  - {name: e, gitrepo: https://git.example.org/.}\r\n" +
 		"workflows: [{name: w, run: a.f, named: {gitrepo: .}}]\r\n"
-	want, address := document, `"`+fileURL(top+"/shop")+`"`
+	want, address := document, `"`+worktree.FileURL(top+"/shop")+`"`
 	for _, path := range []string{`<.>`, `<'../deploy'>`, `<"./">`} {
 		want = strings.Replace(want, path, address, 1)
 	}
@@ -31,7 +33,7 @@ func TestComposeResolvesRepositoryRelativeToFile(t *testing.T) {
 	f.compose = &fakeCompose{plan: somePlan}
 	s := newShell(t, f)
 	complains(t, s.run("compose", "apply", "shop/deploy/shop.yaml", "--yes"), 2, "line 3", "not in a git repository")
-	if _, err := git(t.Context(), "shop", "init", "--quiet"); err != nil {
+	if _, err := worktree.Git(t.Context(), "shop", "init", "--quiet"); err != nil {
 		t.Fatal(err)
 	}
 	wants(t, s.run("compose", "apply", "shop/deploy/shop.yaml", "--yes"), 0, someLines)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -81,7 +82,7 @@ func (c *cli) dropAll(ctx context.Context, net *client.Client) error {
 			return err
 		}
 	}
-	c.notef("deleted %s; completed calls remain until their retention expires", counted(int64(len(done.Changes)+len(secrets)), "object"))
+	c.notef("deleted %s; completed calls remain until their retention expires", display.Counted(int64(len(done.Changes)+len(secrets)), "object"))
 	return nil
 }
 

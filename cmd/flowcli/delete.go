@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -118,7 +119,7 @@ func (c *cli) remove(ctx context.Context, kind messages.Kind, name, newOwner str
 		gone.Object = &messages.Object{Kind: kind, Name: name}
 	}
 	if kind == messages.Kind_KIND_SOCKET {
-		c.noteDependentWorkflows(ctx, gone.Object.Name)
+		workflow.NoteDependents(ctx, commandEnv{c}, gone.Object.Name)
 	}
 	return c.confirm("Deleted", gone)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -105,7 +106,7 @@ func (s *diagnosis) diagnoseRunning() {
 	case s.now.waiting > 0:
 		s.reason = s.say("calls are queued for an unknown reason", "calls wait, and what for is not known")
 	case s.now.running > 0:
-		s.reason = counted(int64(s.now.running), "call") + s.say(", none queued", ", and none waits")
+		s.reason = display.Counted(int64(s.now.running), "call") + s.say(", none queued", ", and none waits")
 	case s.at.hasCalls:
 		s.reason = s.say("no queued calls", "no call waits")
 	default:

@@ -13,6 +13,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/elasticcode/flow/cmd/flowcli/doctor"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -80,7 +81,7 @@ func TestABundleHasNoUserData(t *testing.T) {
 func TestBundleContainsNetworkStatus(t *testing.T) {
 	s := newShell(t, processorIn(1))
 	path, parts := writeBundle(t, s)
-	if len(parts) != len(bundled) || !strings.Contains(parts["ls-processors.json"], `"name": "proc1"`) {
+	if len(parts) != len(doctor.BundledCommands) || !strings.Contains(parts["ls-processors.json"], `"name": "proc1"`) {
 		t.Errorf("it has %d parts, and of processors %s", len(parts), parts["ls-processors.json"])
 	}
 	for name, text := range parts {

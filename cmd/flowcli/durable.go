@@ -2,17 +2,15 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/client"
-	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -124,66 +122,6 @@ func (c *cli) listStalled(ctx context.Context, f *callsFlags) error {
 	return nil
 }
 
-// examineStalled reports stalled durable calls, if there are any.
-func examineStalled(ctx context.Context, net *client.Client) []finding {
-	stalled, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Durable: true, Stalled: true, Rows: 1}) // other checks report errors
-	if len(stalled.GetCalls()) == 0 || stalled.Calls[0].Stalled == "" {
-		return nil
-	}
-	first := stalled.Calls[0]
-	return []finding{{"stalled calls", healthWarn, fmt.Sprintf("%s cannot continue; %s: %s", counted(max(stalled.Total, 1), "durable call"), first.Socket, first.Stalled),
-		"list them with flowcli workflow ls --stalled"}}
-}
-
-// selectTurn converts the --from of a durable call's rerun to a turn number.
-func selectTurn(cmd *cobra.Command, request *messages.RerunRequest) error {
-	if request.From == "" {
-		return nil
-	}
-	turn, err := strconv.ParseUint(request.From, 10, 32)
-	if request.From == "root" {
-		turn, err = 1, nil
-	}
-	if err != nil || turn == 0 {
-		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--from "+request.From, "for a durable function, the value must be a turn number: a position in the call's history, starting at 1").
-			WithHint("list the turns with: flowcli workflow show %s", request.Id)
-	}
-	request.From, request.FromTurn = "", uint32(turn)
-	return nil
-}
-
-// defineAnswerTarget adds the flags that commands for answers share. It returns a function that completes a
-// request with the call that an argument names: by ID, by name or by idempotency key.
-func (c *cli) defineAnswerTarget(cmd *cobra.Command) func(typed string, request *messages.AnswerRequest) (id string, err error) {
-	socket := cmd.Flags().String("socket", "", "look up the call on this socket by its idempotency key; pass the key instead of a call ID")
-	argv.Short(cmd.Flags(), "socket", "s")
-	c.register(cmd, "socket", c.completeNames(messages.Kind_KIND_SOCKET))
-	answerID := cmd.Flags().String("answer-id", "", "idempotency key of the answer; if you send several answers with the same key, only the first is used")
-	return func(typed string, request *messages.AnswerRequest) (string, error) {
-		request.AnswerId = *answerID
-		ctx := cmd.Context()
-		net, err := c.connect()
-		if err != nil {
-			return "", err
-		}
-		if *socket != "" {
-			found, err := net.Get(ctx, messages.Kind_KIND_SOCKET, *socket)
-			if err != nil {
-				return "", err
-			}
-			id, _ := callOfKey(ctx, net, found.Object, typed) // the answer reports a missing call
-			return id, nil
-		}
-		id, err := c.resolveCall(cmd, typed)
-		if errors.Is(err, messages.Invalid) {
-			if found, _ := net.FindCalls(ctx, &messages.FindCallsRequest{Key: typed}); len(found.GetCalls()) == 1 {
-				return found.Calls[0].Id, nil
-			}
-		}
-		return id, err
-	}
-}
-
 func newWorkflowUpgrade(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "upgrade [ID]",
@@ -246,9 +184,9 @@ func (c *cli) upgradeMany(ctx context.Context, net *client.Client, wanted *callQ
 		return ctx.Err()
 	})
 	if err == nil && failed > 0 {
-		return messages.Errorf(messages.Conflict, "upgrade", "calls", "%d of %s could not be upgraded", failed, counted(upgraded+failed, "call"))
+		return messages.Errorf(messages.Conflict, "upgrade", "calls", "%d of %s could not be upgraded", failed, display.Counted(upgraded+failed, "call"))
 	}
-	c.notef("%s upgraded", counted(upgraded, "call"))
+	c.notef("%s upgraded", display.Counted(upgraded, "call"))
 	return err
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -33,7 +34,7 @@ func run(ctx context.Context, args []string, w world) int {
 	if err == nil {
 		return 0
 	}
-	if errors.As(err, new(actionNeeded)) { // the plan has said it
+	if errors.As(err, new(command.ActionNeeded)) { // the plan has said it
 		return exitToDo
 	}
 	if ctx.Err() != nil {

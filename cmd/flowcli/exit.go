@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -72,6 +73,7 @@ type hinted struct {
 }
 
 func (h hinted) Unwrap() error { return h.error }
+func (h hinted) Hint() string  { return h.hint }
 
 // attempting names what somebody wanted in an error of a step on the way there.
 func attempting(what string, err error) error {
@@ -110,10 +112,10 @@ func sentence(err error) (reason, hint string) {
 		_, hint = sentence(stop.cause)
 		return stop.Error(), hint
 	}
-	var h hinted
+	var h command.Hinted
 	if errors.As(err, &h) {
-		reason, _ = sentence(h.error)
-		return reason, h.hint
+		reason, _ = sentence(h.Unwrap())
+		return reason, h.Hint()
 	}
 	var broken processorFailed
 	if errors.As(err, &broken) {

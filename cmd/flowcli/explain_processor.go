@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -164,7 +165,7 @@ func (s *diagnosis) lines() (lines [][2]string) {
 		lines = append(lines, [2]string{name, fmt.Sprintf(format, args...)})
 	}
 	if s.now.waiting > 0 {
-		text := counted(s.now.waiting, "call")
+		text := display.Counted(s.now.waiting, "call")
 		if s.now.waiting > 1 && s.now.oldest != nil {
 			text += ", the oldest"
 		}
@@ -245,7 +246,7 @@ func (s *diagnosis) others() (parts []string) {
 		if k.Figures.GetQueued() == 0 || k.Oldest == nil || k.Name == s.why.Socket || isTurn(k.Oldest.Cause) {
 			continue
 		}
-		if parts = append(parts, fmt.Sprintf("%s at %s: %s", counted(k.Figures.Queued, "call"), k.Name, briefly(k.Oldest.Text))); len(parts) == maxOthers {
+		if parts = append(parts, fmt.Sprintf("%s at %s: %s", display.Counted(k.Figures.Queued, "call"), k.Name, briefly(k.Oldest.Text))); len(parts) == maxOthers {
 			break
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -17,7 +18,7 @@ func (s *diagnosis) rolloutLines() (lines [][2]string) {
 	}
 	p := s.processor.GetProcessor()
 	for _, f := range s.canary.GetFunctions() {
-		add("canary", "%s: %d of %s failed, and %d of %d on the old commit", f.Function, f.NewFailures, counted(int64(f.NewCalls), "call"), f.OldFailures, f.OldCalls)
+		add("canary", "%s: %d of %s failed, and %d of %d on the old commit", f.Function, f.NewFailures, display.Counted(int64(f.NewCalls), "call"), f.OldFailures, f.OldCalls)
 	}
 	if added := p.CanaryRun.GetAdded(); len(added) > 0 {
 		add("canary", "new, and not compared: %s", strings.Join(added, ", "))
@@ -25,7 +26,7 @@ func (s *diagnosis) rolloutLines() (lines [][2]string) {
 	if p.CanaryRun.GetState() == messages.CanaryRunning {
 		add("verdict", "%s", s.promotion())
 	} else if pinned := s.canary.GetPinned(); pinned > 0 {
-		add("pinned", "%s to the new commit", counted(int64(pinned), "unfinished call"))
+		add("pinned", "%s to the new commit", display.Counted(int64(pinned), "unfinished call"))
 	}
 	if p.Lock != "" {
 		add("locked", "by %s: %s", cmp.Or(p.LockedBy, "an anonymous user"), p.Lock)
@@ -39,7 +40,7 @@ func (s *diagnosis) promotion() string {
 	_, duration, _ := messages.ParseCanary(p.Canary) // the network has validated it
 	text := "promotion at " + clock(time.UnixMicro(p.CanaryRun.Started).Add(duration).UnixMicro()) + " at the earliest"
 	if calls := s.canary.Calls(); calls < messages.MinCanaryCalls {
-		text += ", after " + counted(int64(messages.MinCanaryCalls-calls), "more canary call")
+		text += ", after " + display.Counted(int64(messages.MinCanaryCalls-calls), "more canary call")
 	}
 	if p.Lock != "" {
 		text += ", once the processor is unlocked"

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -152,7 +153,7 @@ func define(flags *pflag.FlagSet, fields []field) {
 
 func (f field) defineAs(flags *pflag.FlagSet, long, usage, group string) {
 	flags.Var(f.value(), long, usage)
-	topic(flags, group, long)
+	command.Topic(flags, group, long)
 	if f.form == asSwitch {
 		argv.Optional(flags, long, "true", "true", "false")
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -50,9 +51,9 @@ func (o *outcome) document() document.Object {
 type runFailed struct{ *outcome }
 
 func (f runFailed) Error() string {
-	lines := []string{fmt.Sprintf("run %s: %d of %s did not finish", f.tracking, f.missed, counted(f.total, "call"))}
+	lines := []string{fmt.Sprintf("run %s: %d of %s did not finish", f.tracking, f.missed, display.Counted(f.total, "call"))}
 	for _, call := range f.failed {
-		lines = append(lines, "  "+firstLine(callFailed{call}.Error()))
+		lines = append(lines, "  "+display.FirstLine(callFailed{call}.Error()))
 	}
 	if more := f.missed - len(f.failed); more > 0 {
 		lines = append(lines, fmt.Sprintf("  and %d more", more))
@@ -178,8 +179,8 @@ func (c *cli) endedRun(ctx context.Context, net *client.Client, call *messages.C
 		return runFailed{whole}
 	}
 	if whole.waiting > 0 {
-		c.notef("waiting at gates for other inputs: %s from this run; see flowcli ls gates", counted(whole.waiting, "message"))
+		c.notef("waiting at gates for other inputs: %s from this run; see flowcli ls gates", display.Counted(whole.waiting, "message"))
 	}
-	c.notef("run %s finished: %s", whole.tracking, counted(whole.total, "call"))
+	c.notef("run %s finished: %s", whole.tracking, display.Counted(whole.total, "call"))
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
 )
 
 // writeHelp explains a command on stdout.
@@ -121,7 +122,7 @@ func flagLines(flags []*pflag.Flag) string {
 // flagName is a flag in its short and long forms, with what it takes.
 func flagName(f *pflag.Flag) string {
 	var forms []string
-	for _, s := range slices.Concat(argv.Shorts(f), f.Annotations[listedShortKey]) {
+	for _, s := range slices.Concat(argv.Shorts(f), f.Annotations[command.ListedShortKey]) {
 		forms = append(forms, "-"+s)
 	}
 	name := strings.Join(append(forms, "--"+f.Name), ", ")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -84,7 +85,7 @@ func TestSpawnWarnsAboutUndeployedCode(t *testing.T) {
 		}
 	}
 	for _, args := range [][]string{{"init", "--quiet"}, {"add", "."}, {"-c", "user.name=a", "-c", "user.email=a@b.c", "commit", "--quiet", "-m", "a"}} {
-		if _, err := git(t.Context(), top, args...); err != nil {
+		if _, err := worktree.Git(t.Context(), top, args...); err != nil {
 			t.Fatal(err)
 		}
 	}

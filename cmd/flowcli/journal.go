@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/table"
 	"github.com/elasticcode/flow/messages"
@@ -241,7 +242,7 @@ func waitText(call *messages.CallInfo, turn *messages.Turn, last bool) string {
 		for _, e := range call.Awaits {
 			events = append(events, e.Event)
 		}
-		text += " for event " + listed(events)
+		text += " for event " + display.List(events)
 	}
 	if turn.Deadline > 0 {
 		text += " until " + time.UnixMicro(turn.Deadline).UTC().Format(time.DateTime)

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -229,7 +230,7 @@ func (r *lineRun) miss(line inputLine, call *messages.CallInfo, why error, class
 		r.first = fmt.Errorf("line %d: %w", line.number, why)
 	}
 	if r.missed <= maxReportedLines {
-		r.c.notef("line %d: %s", line.number, firstLine(reason))
+		r.c.notef("line %d: %s", line.number, display.FirstLine(reason))
 	}
 	if r.c.structured() && call != nil {
 		return r.c.write(endedDocument(call))
@@ -250,6 +251,6 @@ func (r *lineRun) miss(line inputLine, call *messages.CallInfo, why error, class
 type linesFailed struct{ *lineRun }
 
 func (f linesFailed) Error() string {
-	return fmt.Sprintf("%d of %s failed; first error: %s", f.missed, counted(f.lines, "line"), firstLine(f.first.Error()))
+	return fmt.Sprintf("%d of %s failed; first error: %s", f.missed, display.Counted(f.lines, "line"), display.FirstLine(f.first.Error()))
 }
 func (f linesFailed) Unwrap() error { return f.first }

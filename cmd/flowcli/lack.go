@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages"
 )
 
 const (
 	// noCPU begins what is said of a processor that has no CPU, and of its calls.
-	noCPU = "no free CPU"
+	noCPU = callinfo.NoCPU
 	// concurrency is the field with how many CPUs a processor asks for.
 	concurrency = "processor.concurrency"
 )
@@ -64,7 +66,7 @@ func (c *cli) tellLack(ctx context.Context, o *messages.Object) {
 	default: // each has one: nobody gets a second while somebody has none
 		hint = "start another node, or free a CPU: flowcli proc stop " + others[0].name
 	}
-	c.notef("processor %s requests %s but has %s: %s\n%s %s", o.Name, counted(int64(p.RequestedSlots()), "CPU"), orNone(has), whoHas(plainWording, others, p.Hostname),
+	c.notef("processor %s requests %s but has %s: %s\n%s %s", o.Name, display.Counted(int64(p.RequestedSlots()), "CPU"), orNone(has), whoHas(plainWording, others, p.Hostname),
 		c.paint(c.err, bold, "Hint:"), hint+"; flowcli ls processors shows what each processor requests")
 }
 
@@ -108,13 +110,6 @@ func whoHas(say wording, others []occupant, pin string) string {
 		told = append(told, say("other processors have the rest", "others have the rest"))
 	}
 	return strings.Join(told, ", ")
-}
-
-func counted(n int64, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return fmt.Sprintf("%d %s", n, what)
 }
 
 func orNone(cpus int32) string {

@@ -109,3 +109,16 @@ func terminalSize() (columns, rows int) {
 	}
 	return columns, rows
 }
+
+// awaitWorkflow waits for a workflow to complete, and shows its progress.
+func (c *cli) awaitWorkflow(ctx context.Context, net *client.Client, id string, limit time.Duration) (*messages.CallInfo, error) {
+	w := &waiting{c: c, net: net, id: id}
+	if c.canRedraw() {
+		w.tree = &liveTree{c: c, net: net, id: id}
+	}
+	call, err := c.waitFor(ctx, w, limit, func(ctx context.Context) (*messages.CallInfo, error) { return net.Result(ctx, id, limit) })
+	if w.tree != nil && w.tree.lines > 0 {
+		w.tree.draw(context.WithoutCancel(ctx)) // show the final state
+	}
+	return call, err
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/client/credentials"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/netinfo"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -142,7 +143,7 @@ func (c *cli) keepLogin(ctx context.Context, addresses []string, made *messages.
 	kept := credentials.Login{Addresses: addresses, Given: strings.Join(addresses, ","), User: who.User, Token: made.Token, Authority: c.authority,
 		Listeners: credentials.Listeners(addresses)}
 	if info, err := net.Network(ctx); err == nil {
-		for _, o := range serversOf(info) {
+		for _, o := range netinfo.Servers(info) {
 			kept.Addresses = append(kept.Addresses, o.GetNode().GetApiAddress())
 		}
 	}

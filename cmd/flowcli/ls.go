@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/table"
 	"github.com/elasticcode/flow/messages"
@@ -263,9 +264,9 @@ func (c *cli) showObject(ctx context.Context, t thing, name string) error {
 
 // holdsText says what waits and runs at a socket, a queue or a processor.
 func holdsText(say wording, found *messages.ObjectResponse) string {
-	text := say("Pending: ", "It holds ") + counted(found.Held, "call")
+	text := say("Pending: ", "It holds ") + display.Counted(found.Held, "call")
 	if found.HeldBytes > 0 {
-		text += say("; size of queued calls: ", "; the queued ones have ") + bytesText(found.HeldBytes)
+		text += say("; size of queued calls: ", "; the queued ones have ") + display.Bytes(found.HeldBytes)
 	}
 	return text
 }

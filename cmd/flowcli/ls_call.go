@@ -10,6 +10,8 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -75,11 +77,11 @@ func (c *cli) drawTree(ctx context.Context, id string) error {
 		return err
 	}
 	if call.IsWorkflow {
-		return c.showWorkflow(ctx, id)
+		return workflow.Show(ctx, commandEnv{c}, id)
 	}
 	if call.Workflow != "" {
 		if latest, err := net.GetCall(ctx, call.Workflow, false); err == nil && latest.Round > 1 {
-			return c.showWorkflow(ctx, id)
+			return workflow.Show(ctx, commandEnv{c}, id)
 		}
 	}
 	return c.drawCalls(ctx, id, false)
@@ -230,7 +232,7 @@ func (c *cli) callTexts(call *messages.CallInfo, parts callParts) {
 		section("Output", call.GetOutput())
 	}
 	if call.Error != nil {
-		section("Error", failureText(call.Error))
+		section("Error", callinfo.FailureText(call.Error))
 	}
 	if parts.log {
 		section("Log", call.Log)
@@ -247,16 +249,4 @@ func argumentsText(a *messages.Arguments) string {
 		list = append(list, value.Name+"="+string(value.Value))
 	}
 	return strings.Join(list, ", ")
-}
-
-// failureText is a failure as people read it.
-func failureText(f *messages.Failure) string {
-	text := f.Type
-	if f.Message != "" {
-		text = strings.TrimPrefix(text+": "+f.Message, ": ")
-	}
-	if f.Traceback != "" && strings.TrimSpace(f.Traceback) != text { // one without frames says nothing more
-		text += "\n" + strings.TrimRight(f.Traceback, "\n")
-	}
-	return text
 }

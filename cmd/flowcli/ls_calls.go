@@ -9,6 +9,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -314,7 +315,7 @@ func shownState(call *messages.CallInfo) string {
 	switch {
 	case call.Stalled != "":
 		return "stalled"
-	case isPaused(call):
+	case callinfo.IsPaused(call):
 		return "paused"
 	case call.Held == messages.Hold_HOLD_DELAYED.Word():
 		return call.Held

@@ -3,12 +3,12 @@ package main
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -139,7 +139,7 @@ func (c *cli) showLetters(found *messages.ListDeadResponse, page int, onlyIDs bo
 	}
 	var rows [][]string
 	for _, l := range found.Letters {
-		rows = append(rows, []string{l.Call.Socket, l.Call.Id, clock(l.Died), l.Call.GetError().GetType(), firstLine(l.Call.GetError().GetMessage()), kindOfLetter(l), yesNo(l.Edited)})
+		rows = append(rows, []string{l.Call.Socket, l.Call.Id, clock(l.Died), l.Call.GetError().GetType(), display.FirstLine(l.Call.GetError().GetMessage()), kindOfLetter(l), yesNo(l.Edited)})
 	}
 	return c.table([]string{"Socket", "ID", "Died", "Type", "Reason", c.say("Kind", "What"), "Edited"}, rows)
 }
@@ -160,11 +160,6 @@ func deadDocument(l *messages.DeadInfo) document.Object {
 		{Name: "edited", Value: l.Edited},
 		{Name: "call", Value: callDocument(l.Call)},
 	}
-}
-
-func firstLine(text string) string {
-	line, _, _ := strings.Cut(text, "\n")
-	return line
 }
 
 func yesNo(yes bool) string {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -38,7 +39,7 @@ func (c *cli) summarizeDead(ctx context.Context, f *deadFilter) error {
 	}
 	list, rows := []document.Object{}, [][]string{}
 	for _, g := range summary.Groups {
-		rows = append(rows, []string{fmt.Sprint(g.Count), g.Socket, g.Type, clock(g.First), clock(g.Last), firstLine(g.Message)})
+		rows = append(rows, []string{fmt.Sprint(g.Count), g.Socket, g.Type, clock(g.First), clock(g.Last), display.FirstLine(g.Message)})
 		list = append(list, document.Object{{Name: "count", Value: g.Count}, {Name: "socket", Value: g.Socket}, {Name: "type", Value: g.Type},
 			{Name: "first", Value: clock(g.First)}, {Name: "last", Value: clock(g.Last)}, {Name: "reason", Value: g.Message}})
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -32,7 +33,7 @@ has dead letters.`,
 				return err
 			}
 			if more := found.Total - int64(len(found.Flows)); more > 0 {
-				if err := c.partialList("flows", "the list omits "+counted(more, "flow")+" with better health", "flowcli ls plugs lists every connection"); err != nil {
+				if err := c.partialList("flows", "the list omits "+display.Counted(more, "flow")+" with better health", "flowcli ls plugs lists every connection"); err != nil {
 					return err
 				}
 			}

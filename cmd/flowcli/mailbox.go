@@ -13,6 +13,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 )
@@ -64,7 +65,7 @@ func missingKeyedSocket(cmd *cobra.Command, net *client.Client) error {
 	if len(keyed) == 0 {
 		return missing.WithHint("no socket has keyed mailboxes; set a key with: flowcli update socket NAME --per ARGUMENT")
 	}
-	return missing.WithHint("these sockets have keyed mailboxes: %s", listed(keyed))
+	return missing.WithHint("these sockets have keyed mailboxes: %s", display.List(keyed))
 }
 
 func (c *cli) listMailboxes(ctx context.Context, net *client.Client, request *messages.ListMailboxesRequest) error {

@@ -74,24 +74,6 @@ func TestSlotDeadlockIsReported(t *testing.T) {
 	}
 }
 
-func TestLinesAcceptAllLineEndings(t *testing.T) {
-	w := newWorld()
-	w.in = strings.NewReader("a\rb\r\nc\n\rd")
-	if got, err := newCLI(w).linesOf(t.Context(), "-"); got != `["a","b","c","d"]` {
-		t.Errorf("%s, %v", got, err)
-	}
-}
-
-func TestLinesRejectBinaryInput(t *testing.T) {
-	for text, says := range map[string]string{strings.Repeat("\xf6", 10_000): "iconv", "\x1f\x8b\x08\x00": "decompress"} {
-		w := newWorld()
-		w.in = strings.NewReader(text)
-		if _, err := newCLI(w).linesOf(t.Context(), "-"); err == nil || len(err.Error()) > 400 || !strings.Contains(err.Error(), says) {
-			t.Errorf("%.500v", err)
-		}
-	}
-}
-
 func TestWhoamiReportsUntrustedCertificate(t *testing.T) {
 	unknown := httptest.NewUnstartedServer(http.NotFoundHandler())
 	unknown.EnableHTTP2 = true

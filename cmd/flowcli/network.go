@@ -11,6 +11,7 @@ import (
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/netinfo"
 	"github.com/elasticcode/flow/cmd/flowcli/table"
 	"github.com/elasticcode/flow/messages"
 )
@@ -59,7 +60,7 @@ decreases. After it rises, nodes with older versions are rejected.`,
 
 func (c *cli) networkTables(info *messages.NetworkInfo) error {
 	err := c.list(table.Table{Named: true, Header: []string{"Name", "ID", "Version", "Feature level", "Nodes", "CPUs", "Slots", "Losses tolerated"}, Rows: [][]string{{
-		info.Name, info.NetworkId, info.Version, featureLevel(info), strconv.Itoa(len(info.Nodes)),
+		info.Name, info.NetworkId, info.Version, netinfo.FeatureLevel(info), strconv.Itoa(len(info.Nodes)),
 		strconv.Itoa(int(info.Cpus)), strconv.Itoa(int(info.CpusUsed)), strconv.Itoa(int(info.LossesTolerated)),
 	}}})
 	if err != nil {
@@ -91,7 +92,7 @@ func (c *cli) networkTables(info *messages.NetworkInfo) error {
 			calls, queued, running = "unknown", "unknown", "unknown"
 		}
 		groups = append(groups, []string{
-			groupName(g.Group), g.Leader, strings.Join(g.Voters, ", "), strings.Join(g.Nonvoters, ", "), strconv.FormatUint(g.Applied, 10),
+			netinfo.GroupName(g.Group), g.Leader, strings.Join(g.Voters, ", "), strings.Join(g.Nonvoters, ", "), strconv.FormatUint(g.Applied, 10),
 			calls, queued, running, strconv.Itoa(int(g.LossesTolerated)),
 		})
 	}
@@ -116,35 +117,15 @@ func networkRemarks(say wording, info *messages.NetworkInfo, now time.Time) (rem
 	}
 	remarks = append(remarks, "Last backup: "+last)
 	if info.Backup != nil {
-		remarks = append(remarks, fmt.Sprintf("Continuous backup to %s: %s", info.Backup.To, backupText(info.Backup)))
+		remarks = append(remarks, fmt.Sprintf("Continuous backup to %s: %s", info.Backup.To, netinfo.BackupText(info.Backup)))
 	}
 	if info.PendingPartitions > 0 {
-		remarks = append(remarks, "Adding partitions: "+pendingText(info))
+		remarks = append(remarks, "Adding partitions: "+netinfo.PendingText(info))
 	}
 	if info.Paused && info.Backup.GetSupersededBy() == "" {
 		remarks = append(remarks, say("Paused: no calls run until you run flowcli network resume", "Paused: nothing runs until: flowcli network resume"))
 	}
 	return remarks
-}
-
-// featureLevel is what the network's nodes may make use of, and if some of them
-// support more, which do not.
-func featureLevel(info *messages.NetworkInfo) string {
-	most := info.FeatureLevel
-	for _, o := range info.Nodes {
-		most = max(most, o.GetNode().GetFeatureLevel())
-	}
-	var behind []string
-	for _, o := range info.Nodes {
-		if o.GetNode().GetFeatureLevel() < most {
-			behind = append(behind, o.Name)
-		}
-	}
-	level := strconv.FormatUint(uint64(info.FeatureLevel), 10)
-	if len(behind) == 0 || most == info.FeatureLevel {
-		return level
-	}
-	return fmt.Sprintf("%s (%d waits for %s)", level, most, strings.Join(behind, ", "))
 }
 
 // networkProblem is the error of a network that does not serve, as the node that
@@ -166,7 +147,7 @@ func networkProblem(info *messages.NetworkInfo) error {
 	e := messages.Errorf(messages.Unavailable, "show network", "", "%d of %d Raft groups are unavailable according to node %s (node status last updated: %s)\n  %s",
 		len(problems), len(info.Groups), info.SeenBy, since, strings.Join(problems, "\n  "))
 	missing := slices.Clone(info.Unreachable)
-	for _, o := range serversOf(info) {
+	for _, o := range netinfo.Servers(info) {
 		if o.Status == "down" {
 			missing = append(missing, o.Name)
 		}
@@ -175,14 +156,6 @@ func networkProblem(info *messages.NetworkInfo) error {
 		return e.WithHint("restart these nodes or restore their connectivity: %s; if they are permanently lost, see flow-node recover --help", strings.Join(missing, ", "))
 	}
 	return e
-}
-
-// groupName is a group as people call it.
-func groupName(group uint32) string {
-	if messages.GroupID(group) == messages.Meta {
-		return "meta"
-	}
-	return "partition " + strconv.FormatUint(uint64(group), 10)
 }
 
 func networkDocument(info *messages.NetworkInfo) document.Object {
@@ -216,6 +189,6 @@ func networkDocument(info *messages.NetworkInfo) document.Object {
 		{Name: "nodes", Value: nodes},
 		{Name: "groups", Value: groups},
 		{Name: "pending_partitions", Value: info.PendingPartitions},
-		{Name: "backup", Value: backupDocument(info.Backup)},
+		{Name: "backup", Value: netinfo.BackupDocument(info.Backup)},
 	}
 }

@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/table"
 	"github.com/elasticcode/flow/messages"
 )
@@ -68,13 +67,13 @@ func (c *cli) showBlobUsage(ctx context.Context) error {
 	}
 	holders, sockets := table.Table{Header: []string{"Name", "Blobs", "Size"}}, table.Table{Header: []string{"Name", "Size"}}
 	for _, s := range u.Holders {
-		holders.Rows = append(holders.Rows, []string{s.Name, fmt.Sprint(s.Blobs), bytesText(s.Bytes)})
+		holders.Rows = append(holders.Rows, []string{s.Name, fmt.Sprint(s.Blobs), display.Bytes(s.Bytes)})
 	}
 	for _, s := range u.Sockets {
-		sockets.Rows = append(sockets.Rows, []string{s.Name, bytesText(s.Bytes)})
+		sockets.Rows = append(sockets.Rows, []string{s.Name, display.Bytes(s.Bytes)})
 	}
 	err = c.table([]string{"Store", "Blobs", "Size", "Degraded", "Unavailable"},
-		[][]string{{cmp.Or(u.Store, "disk"), fmt.Sprint(u.Blobs), bytesText(u.Bytes), fmt.Sprint(u.Degraded), fmt.Sprint(u.Unavailable)}})
+		[][]string{{cmp.Or(u.Store, "disk"), fmt.Sprint(u.Blobs), display.Bytes(u.Bytes), fmt.Sprint(u.Degraded), fmt.Sprint(u.Unavailable)}})
 	if err == nil && len(holders.Rows) > 0 {
 		err = c.section("Holders", holders)
 	}
@@ -82,36 +81,4 @@ func (c *cli) showBlobUsage(ctx context.Context) error {
 		err = c.section("Sockets", sockets)
 	}
 	return err
-}
-
-// examineBlobs reports blobs that cannot be read or have too few copies.
-func examineBlobs(u *messages.BlobUsage) []finding {
-	const fix = "restart the servers that are down, or add servers; flowcli network blobs shows where blobs are stored"
-	inS3 := slices.ContainsFunc(u.GetHolders(), func(h *messages.BlobShare) bool { return strings.HasPrefix(h.Name, "s3://") })
-	switch {
-	case u.GetUnavailable() > 0 && inS3:
-		return []finding{{"blobs", healthFail, fmt.Sprintf("%d of %d are in an S3 store that cannot be read, or have no copy on a running server", u.Unavailable, u.Blobs),
-			"check the S3 store and its secret, and restart any servers that are down; the log event blob_store_unreadable has the store's error"}}
-	case u.GetUnavailable() > 0:
-		return []finding{{"blobs", healthFail, fmt.Sprintf("%d of %d have no copy on a running server", u.Unavailable, u.Blobs), fix}}
-	case u.GetDegraded() > 0:
-		return []finding{{"blobs", healthWarn, fmt.Sprintf("%d of %d have too few copies", u.Degraded, u.Blobs), fix}}
-	}
-	return nil
-}
-
-// examineBlobData reports what the check of the blobs' data found.
-func examineBlobData(u *messages.BlobUsage) (findings []finding) {
-	if u.GetLost() > 0 {
-		findings = append(findings, finding{"blobs", healthFail, fmt.Sprintf("%d of %d are lost, and are left out of backups", u.Lost, u.Blobs),
-			"upload the same data again with flowcli blob put FILE; the log event blob_lost has the hashes"})
-	}
-	if u.GetMissingObjects() > 0 {
-		findings = append(findings, finding{"blobs", healthWarn, "the S3 bucket has lost " + counted(u.MissingObjects, "object"),
-			"check that no lifecycle rule or other program deletes objects; Flow uploads them again if a server has a copy"})
-	}
-	if u.GetUnchecked() > 0 && u.Unavailable == 0 {
-		findings = append(findings, finding{"blobs", healthOK, fmt.Sprintf("%d of %d were not checked, because of a timeout or an error", u.Unchecked, u.Blobs), ""})
-	}
-	return findings
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -34,7 +35,7 @@ the last ten seconds, the command measures for one second instead.`,
 					{Name: "running", Value: rates.Running}, {Name: "queued", Value: rates.Queued}, {Name: "queued_bytes", Value: rates.QueuedBytes}})
 			}
 			return c.table([]string{"Accepted", "Ended", "Running", "Queued", "Size of queued"}, [][]string{{
-				rateText(rates.Accepted), rateText(rates.Ended), strconv.FormatInt(rates.Running, 10), strconv.FormatInt(rates.Queued, 10), bytesText(rates.QueuedBytes)}})
+				rateText(rates.Accepted), rateText(rates.Ended), strconv.FormatInt(rates.Running, 10), strconv.FormatInt(rates.Queued, 10), display.Bytes(rates.QueuedBytes)}})
 		},
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/netinfo"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -89,7 +91,7 @@ func (c *cli) drain(ctx context.Context, network *client.Client, node string, ti
 		return c.leave(ctx, network, node)
 	}
 	var blobs int64
-	if len(serversOf(info)) > 1 && !isNeeded(info, node) {
+	if len(netinfo.Servers(info)) > 1 && !isNeeded(info, node) {
 		if blobs, err = c.awaitBlobs(ctx, network, node); err != nil {
 			return err
 		}
@@ -159,7 +161,7 @@ func callsAt(ctx context.Context, network *client.Client, node string) (string, 
 	if len(there) == 0 {
 		return "", err
 	}
-	return counted(int64(len(there)), "call"), nil
+	return display.Counted(int64(len(there)), "call"), nil
 }
 
 // pause sleeps for the given duration, or until ctx is cancelled.
@@ -196,7 +198,7 @@ func (c *cli) awaitVotes(ctx context.Context, network *client.Client, node strin
 // catchesUp reports whether a node is needed for quorum while a live replica lags. A new leader briefly
 // sees all replicas as lagging.
 func catchesUp(info *messages.NetworkInfo, node string) bool {
-	return isNeeded(info, node) && slices.ContainsFunc(serversOf(info), func(n *messages.Object) bool {
+	return isNeeded(info, node) && slices.ContainsFunc(netinfo.Servers(info), func(n *messages.Object) bool {
 		return n.Status == "up" && slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool {
 			return slices.Contains(g.Lagging, n.Name)
 		})
@@ -228,7 +230,7 @@ func workOf(found *messages.ListSlotsResponse) string {
 	}
 	var all []string
 	for processor, n := range calls {
-		all = append(all, fmt.Sprintf("%s of %s", counted(n, "call"), processor))
+		all = append(all, fmt.Sprintf("%s of %s", display.Counted(n, "call"), processor))
 	}
 	slices.Sort(all)
 	return strings.Join(all, ", ")
@@ -286,7 +288,7 @@ func (c *cli) printDrained(info *messages.NetworkInfo, node string, blobs int64)
 	case isNeeded(info, node):
 		says = c.say("do not stop it yet, because the network would lose quorum; see flowcli network", "but do not stop it yet: the network has no majority without it. flowcli network says what is missing")
 	case blobs > 0:
-		says = "do not stop it yet, because it may have the only available copy of " + counted(blobs, "blob") + "; check flowcli doctor, and run this command again"
+		says = "do not stop it yet, because it may have the only available copy of " + display.Counted(blobs, "blob") + "; check flowcli doctor, and run this command again"
 	}
 	_, err := fmt.Fprintf(c.out, c.say("node %s is drained: %s\n", "node %s has no work: %s\n"), node, says)
 	return err

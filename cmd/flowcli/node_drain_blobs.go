@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -23,7 +24,7 @@ func (c *cli) awaitBlobs(ctx context.Context, network *client.Client, node strin
 		}
 		if left < fewest {
 			fewest, until = left, time.Now().Add(blobMoveTimeout)
-			c.notef("waiting for other servers to copy %s from node %s", counted(left, "blob"), node)
+			c.notef("waiting for other servers to copy %s from node %s", display.Counted(left, "blob"), node)
 		} else if time.Now().After(until) {
 			return left, nil
 		}

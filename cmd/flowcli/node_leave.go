@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/netinfo"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -19,7 +21,7 @@ func (c *cli) checkLeaves(ctx context.Context, node string) error {
 		return err
 	}
 	info, err := network.Network(ctx)
-	if err == nil && !slices.ContainsFunc(serversOf(info), func(o *messages.Object) bool { return o.Name != node }) {
+	if err == nil && !slices.ContainsFunc(netinfo.Servers(info), func(o *messages.Object) bool { return o.Name != node }) {
 		err = messages.Errorf(messages.Conflict, "drain", "node "+node, "the node cannot leave the network, because it is the only node").WithHint("add another node first; see flowcli node invite")
 	}
 	return err
@@ -43,7 +45,7 @@ func votesOf(info *messages.NetworkInfo, node string) (moving, staying int64) {
 		}
 		switch {
 		case info.FeatureLevel < messages.LevelSchedulers || !slices.Contains(g.Voters, node):
-		case len(g.Voters)%2 == 0 || slices.ContainsFunc(serversOf(info), heir): // an even count means that the successor already votes
+		case len(g.Voters)%2 == 0 || slices.ContainsFunc(netinfo.Servers(info), heir): // an even count means that the successor already votes
 			moving++
 		default:
 			staying++
@@ -92,7 +94,7 @@ const blobPollInterval = 4 * drainPollInterval
 
 // blobsToMove describes why a leaving node must keep running for its blobs, or returns "".
 func blobsToMove(ctx context.Context, network *client.Client, info *messages.NetworkInfo, node string) string {
-	up := slices.ContainsFunc(serversOf(info), func(o *messages.Object) bool { return o.Name == node && o.Status == "up" })
+	up := slices.ContainsFunc(netinfo.Servers(info), func(o *messages.Object) bool { return o.Name == node && o.Status == "up" })
 	if moving, _ := votesOf(info, node); !up || moving > 0 || info.FeatureLevel < messages.LevelBlobs {
 		return ""
 	}
@@ -102,7 +104,7 @@ func blobsToMove(ctx context.Context, network *client.Client, info *messages.Net
 	}
 	for _, holder := range usage.Holders {
 		if holder.Name == node {
-			return fmt.Sprintf("node %s still holds %s; waiting for other servers to copy its data", node, counted(holder.Blobs, "blob"))
+			return fmt.Sprintf("node %s still holds %s; waiting for other servers to copy its data", node, display.Counted(holder.Blobs, "blob"))
 		}
 	}
 	return ""
@@ -110,7 +112,7 @@ func blobsToMove(ctx context.Context, network *client.Client, info *messages.Net
 
 // othersOf returns the addresses of the nodes that remain after node stops.
 func othersOf(info *messages.NetworkInfo, node, scheme string) (addresses []string) {
-	for _, o := range serversOf(info) {
+	for _, o := range netinfo.Servers(info) {
 		if at := o.GetNode().GetApiAddress(); o.Name != node && o.Status == "up" && at != "" {
 			addresses = append(addresses, scheme+at)
 		}
@@ -125,20 +127,15 @@ func leaving(info *messages.NetworkInfo, node string) string {
 	moving, staying := votesOf(info, node)
 	switch {
 	case up && moving > 0:
-		return fmt.Sprintf("node %s still has %s; waiting for other nodes to copy its data", node, counted(moving, "vote"))
+		return fmt.Sprintf("node %s still has %s; waiting for other nodes to copy its data", node, display.Counted(moving, "vote"))
 	case up && isNeeded(info, node):
 		return "node " + node + " is drained, but do not stop it yet: the network would lose quorum. Start another node first"
 	case up && staying > 0:
-		return fmt.Sprintf("node %s is drained, but has %s that no other node can take; start another node, or stop this one and accept that the network tolerates one fewer failure", node, counted(staying, "vote"))
+		return fmt.Sprintf("node %s is drained, but has %s that no other node can take; start another node, or stop this one and accept that the network tolerates one fewer failure", node, display.Counted(staying, "vote"))
 	case up:
 		return "node " + node + " is drained; stop it to remove it from the network"
 	case stuck: // the group may need this node
 		return "node " + node + " is down, and a Raft group has no leader; see flowcli network for details"
 	}
 	return ""
-}
-
-// serversOf returns the nodes that hold data and serve the API, which are all but the worker nodes.
-func serversOf(info *messages.NetworkInfo) []*messages.Object {
-	return slices.DeleteFunc(slices.Clone(info.Nodes), (*messages.Object).IsWorkerNode)
 }

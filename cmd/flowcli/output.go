@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/table"
@@ -155,26 +154,6 @@ func (c *cli) section(title string, t table.Table) error {
 	}
 	c.title(title)
 	return c.list(t)
-}
-
-// timeLayout is how times are written everywhere: UTC, which the Z at the end says, to the
-// microsecond.
-const timeLayout = "2006-01-02 15:04:05.000000Z07:00"
-
-// clock writes a time in microseconds; no time is empty.
-func clock(micros int64) string {
-	if micros == 0 {
-		return ""
-	}
-	return time.UnixMicro(micros).UTC().Format(timeLayout)
-}
-
-// orNull is a text, or null for none.
-func orNull(text string) any {
-	if text == "" {
-		return nil
-	}
-	return text
 }
 
 // outputFlag is the value of -o.

@@ -1,11 +1,13 @@
 package main
 
+import "github.com/elasticcode/flow/cmd/flowcli/display"
+
 // Colours of a terminal.
 const (
-	red    = "\x1b[31m"
-	green  = "\x1b[32m"
-	yellow = "\x1b[33m"
-	bold   = "\x1b[1m"
+	red    = display.Red
+	green  = display.Green
+	yellow = display.Yellow
+	bold   = display.Bold
 	plain  = "\x1b[0m"
 )
 

@@ -2,29 +2,22 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/cmd/flowcli/netinfo"
 	"github.com/elasticcode/flow/messages"
 )
 
 const (
 	requestedPartition = "processor.requested_partition"
-	pendingHint        = "a new partition is ready once it has all its replicas; start or delete the servers that are down"
 	// partitionTimeout is how long the command waits for each added partition.
 	partitionTimeout = time.Minute
 	partitionPoll    = 250 * time.Millisecond
 )
-
-// pendingText describes the progress of adding partitions.
-func pendingText(info *messages.NetworkInfo) string {
-	ready := len(info.Groups) - 1
-	return fmt.Sprintf("%d of %d partitions are ready", ready, ready+int(info.PendingPartitions))
-}
 
 // awaitPartitions waits until the network has as many partitions as the flag --partitions requests.
 func (c *cli) awaitPartitions(cmd *cobra.Command) error {
@@ -42,12 +35,12 @@ func (c *cli) awaitPartitions(cmd *cobra.Command) error {
 		case err != nil:
 			return err
 		case len(info.Groups) > want:
-			c.notef("%s", pendingText(info))
+			c.notef("%s", netinfo.PendingText(info))
 			return nil
 		case len(info.Groups) > ready:
 			ready, since = len(info.Groups), time.Now()
 		case time.Since(since) > partitionTimeout:
-			return messages.Errorf(messages.Deadline, "add partitions", info.Name, "timed out: only %s; the remaining partitions are still being added in the background", pendingText(info)).WithHint("%s", pendingHint)
+			return messages.Errorf(messages.Deadline, "add partitions", info.Name, "timed out: only %s; the remaining partitions are still being added in the background", netinfo.PendingText(info)).WithHint("%s", netinfo.PendingHint)
 		}
 		select {
 		case <-time.After(partitionPoll):

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 )
 
 // newPause returns the command that pauses the network.
@@ -68,7 +70,7 @@ take effect immediately.`,
 			if c.structured() {
 				return c.write(objectDocument(r.Object))
 			}
-			_, err = fmt.Fprintf(c.out, c.say("Resumed network %s with %s queued\n", "network %s goes on; to run: %s\n"), r.Object.GetName(), counted(waiting, "call"))
+			_, err = fmt.Fprintf(c.out, c.say("Resumed network %s with %s queued\n", "network %s goes on; to run: %s\n"), r.Object.GetName(), display.Counted(waiting, "call"))
 			return err
 		},
 	}

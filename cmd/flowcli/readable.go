@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/table"
 	"github.com/elasticcode/flow/messages"
 )
@@ -61,7 +62,7 @@ func (c *cli) readableCell(header, cell string) string {
 	}
 	var times []string
 	for line := range strings.SplitSeq(cell, "\n") {
-		at, err := time.Parse(timeLayout, line)
+		at, err := time.Parse(display.TimeLayout, line)
 		if err != nil {
 			return cell
 		}
@@ -136,7 +137,7 @@ func (c *cli) record(names, values []string) error {
 	}
 	for i, name := range names {
 		value := firstOf(plainCells[[2]string{name, values[i]}], values[i])
-		if at, err := time.Parse(timeLayout, value); err == nil && c.format != asWide {
+		if at, err := time.Parse(display.TimeLayout, value); err == nil && c.format != asWide {
 			value = at.Format(time.DateTime) + " UTC (" + c.relative(at) + ")"
 		}
 		if value != "" {

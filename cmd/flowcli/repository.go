@@ -1,17 +1,17 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/elasticcode/flow/cmd/flowcli/dev"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -23,21 +23,15 @@ type repositoryValue struct {
 }
 
 func (v *repositoryValue) Set(typed string) error {
-	if err := v.textValue.Set(typed); err != nil || !isRelativePath(typed) && !isLocalDirectory(typed) {
+	if err := v.textValue.Set(typed); err != nil || !worktree.IsRelativePath(typed) && !isLocalDirectory(typed) {
 		return err
 	}
-	top, err := git(context.Background(), typed, "rev-parse", "--show-toplevel")
+	top, err := worktree.Git(context.Background(), typed, "rev-parse", "--show-toplevel")
 	if err != nil {
 		return fmt.Errorf("the directory is not in a git repository; create one with `git init && git add . && git commit -m initial`, or run uncommitted code with: flowcli dev %s", typed)
 	}
-	v.text, v.directory = fileURL(top), typed
+	v.text, v.directory = worktree.FileURL(top), typed
 	return nil
-}
-
-// isRelativePath reports whether an address starts with . or .. as a path element.
-func isRelativePath(typed string) bool {
-	first, _, _ := strings.Cut(filepath.ToSlash(typed), "/")
-	return first == "." || first == ".."
 }
 
 // isLocalDirectory reports whether typed is a relative directory without a leading "./". Git treats
@@ -47,13 +41,11 @@ func isLocalDirectory(typed string) bool {
 	return err == nil && info.IsDir() && !filepath.IsAbs(typed) && !strings.Contains(typed, ":")
 }
 
-func fileURL(path string) string { return (&url.URL{Scheme: "file", Path: path}).String() }
-
 // noteUncommitted warns about uncommitted files in a local repository, which are not deployed.
 func (c *cli) noteUncommitted(ctx context.Context, repository string) {
 	path, local := strings.CutPrefix(repository, "file://")
-	if path, err := url.PathUnescape(path); err == nil && local && !isStore(repository) {
-		changed, err := git(ctx, path, "-c", "core.quotePath=false", "status", "--porcelain", "--no-renames")
+	if path, err := url.PathUnescape(path); err == nil && local && !dev.IsStore(repository) {
+		changed, err := worktree.Git(ctx, path, "-c", "core.quotePath=false", "status", "--porcelain", "--no-renames")
 		if err != nil || changed == "" {
 			return
 		}
@@ -62,7 +54,7 @@ func (c *cli) noteUncommitted(ctx context.Context, repository string) {
 			names[i] = strings.TrimSpace(line[min(3, len(line)):])
 		}
 		if names = slices.DeleteFunc(names, func(name string) bool { return strings.Contains(name, "__pycache__/") }); len(names) > 0 {
-			c.notef("uncommitted changes are not deployed: %s", listed(names))
+			c.notef("uncommitted changes are not deployed: %s", display.List(names))
 		}
 	}
 }
@@ -73,53 +65,23 @@ func (c *cli) moduleIn(ctx context.Context, p *messages.Processor) (string, erro
 	if dir == "" {
 		return "", messages.Errorf(messages.Invalid, "spawn", withoutUser(p.Gitrepo), "missing module name").WithHint("pass -m/--module, or select the code with [tool.elasticcode] in the repository's pyproject.toml")
 	}
-	files, err := git(ctx, dir, "-c", "core.quotePath=false", "ls-tree", "-r", "--name-only", firstOf(p.Commit, p.Gittag, p.Branch, "HEAD"))
+	files, err := worktree.Git(ctx, dir, "-c", "core.quotePath=false", "ls-tree", "-r", "--name-only", firstOf(p.Commit, p.Gittag, p.Branch, "HEAD"))
 	if err != nil {
 		return "", err
 	}
 	all := strings.Split(files, "\n")
-	module, err := onlyModule("spawn", dir, all)
+	module, err := worktree.OnlyModule("spawn", dir, all)
 	if err != nil {
 		return "", err
 	}
 	var others []string
 	for _, file := range all {
-		if its := modulesAmong([]string{file}); len(its) > 0 && its[0] != module && filepath.Ext(file) != ".py" {
+		if its := worktree.ModulesAmong([]string{file}); len(its) > 0 && its[0] != module && filepath.Ext(file) != ".py" {
 			others = append(others, its[0])
 		}
 	}
 	if len(others) > 0 {
-		c.notef("using module %s; to deploy a module in another language, select it with -m: %s", module, listed(others))
+		c.notef("using module %s; to deploy a module in another language, select it with -m: %s", module, display.List(others))
 	}
 	return module, nil
-}
-
-// listed joins the first few names, and counts the rest.
-func listed(names []string) string {
-	const most = 10
-	if more := len(names) - most; more > 0 {
-		return strings.Join(names[:most], ", ") + fmt.Sprintf(" and %d more", more)
-	}
-	return strings.Join(names, ", ")
-}
-
-// git runs git in dir and returns its output.
-func git(ctx context.Context, dir string, args ...string) (string, error) {
-	return gitWith(ctx, dir, "", args...)
-}
-
-// gitWith is git with text on standard input.
-func gitWith(ctx context.Context, dir, input string, args ...string) (string, error) {
-	var problem bytes.Buffer
-	command := exec.CommandContext(ctx, "git", args...)
-	command.Dir, command.Stderr, command.Env = dir, &problem, append(os.Environ(), "LC_ALL=C")
-	command.Stdin = strings.NewReader(input)
-	out, err := command.Output()
-	if errors.Is(err, exec.ErrNotFound) {
-		return "", messages.Errorf(messages.NotFound, "run", "git", "git is not installed")
-	}
-	if err != nil {
-		return "", messages.Errorf(messages.Invalid, "run git in", dir, "%v", firstOf(firstLine(problem.String()), err.Error()))
-	}
-	return strings.TrimRight(string(out), "\n"), nil
 }

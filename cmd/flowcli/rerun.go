@@ -5,12 +5,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 	"github.com/elasticcode/flow/messages"
 )
 
 // newRerun returns `workflow rerun`, extended to accept failed calls.
 func newRerun(c *cli) *cobra.Command {
-	cmd := newWorkflowRerun(c)
+	cmd := workflow.NewRerun(commandEnv{c})
 	cmd.Aliases = []string{"retry"}
 	cmd.Short = "Rerun a failed workflow or call"
 	cmd.Long = `Rerun a failed workflow or call, and print the ID of the new call.
@@ -18,14 +19,14 @@ func newRerun(c *cli) *cobra.Command {
 A workflow restarts from the part that failed, or from the part set with --from. A call
 runs again with its original arguments.`
 	cmd.Example = "flowcli rerun last\nflowcli rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '\"b.csv\"' --wait"
-	workflow := cmd.RunE
+	rerunWorkflow := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || cmd.Flag("socket").Changed {
-			return workflow(cmd, args)
+			return rerunWorkflow(cmd, args)
 		}
 		id, err := c.resolveCall(cmd, args[0])
 		if err != nil {
-			return workflow(cmd, args) // that command reports the error
+			return rerunWorkflow(cmd, args) // that command reports the error
 		}
 		net, err := c.connect()
 		if err != nil {
@@ -36,7 +37,7 @@ runs again with its original arguments.`
 			return err
 		}
 		if call.IsWorkflow || call.Workflow != "" || call.Kind.Durable() {
-			return workflow(cmd, []string{id})
+			return rerunWorkflow(cmd, []string{id})
 		}
 		for _, flag := range []string{"from", "data", "input", "same-code"} {
 			if cmd.Flag(flag).Changed {

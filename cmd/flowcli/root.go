@@ -7,6 +7,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/backup"
+	"github.com/elasticcode/flow/cmd/flowcli/check"
+	"github.com/elasticcode/flow/cmd/flowcli/compose"
+	"github.com/elasticcode/flow/cmd/flowcli/dev"
+	"github.com/elasticcode/flow/cmd/flowcli/doctor"
+	"github.com/elasticcode/flow/cmd/flowcli/reproduce"
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 )
 
 // Groups of verbs in help.
@@ -73,14 +80,16 @@ flowcli -o json ls calls`,
 		writeHelp(c, cmd)
 		return nil
 	}
+	env := commandEnv{c}
+	workflows := workflow.New(env, newWorkflowLs(c), newWorkflowCancel(c), newWorkflowUpgrade(c))
 	root.AddCommand(
-		grouped(groupRun, newSpawn(c), newRollback(c), newDev(c), newRun(c), newTask(c), newWorkflow(c), newActor(c), newLogs(c), newRerun(c), newReproduce(c), newCheck(c), newApprove(c), newReject(c), newPublish(c), newListen(c), newProc(c), newSchedule(c), newDead(c), newBlob(c))...,
+		grouped(groupRun, newSpawn(c), newRollback(c), dev.New(env), newRun(c), newTask(c), workflows, newActor(c), newLogs(c), newRerun(c), reproduce.New(env), check.New(env), workflow.NewApprove(env), workflow.NewReject(env), newPublish(c), newListen(c), newProc(c), newSchedule(c), newDead(c), newBlob(c))...,
 	)
 	root.AddCommand(
-		grouped(groupObjects, newAdd(c), newUpdate(c), newDelete(c), newLs(c), newDescribe(), newExplain(c), newSQL(c), newCompose(c), newRepository(c))...,
+		grouped(groupObjects, newAdd(c), newUpdate(c), newDelete(c), newLs(c), newDescribe(), newExplain(c), newSQL(c), compose.New(env), newRepository(c))...,
 	)
 	root.AddCommand(
-		grouped(groupNetwork, newStatus(c), newMetrics(c), newUI(c), newNetwork(c), newDoctor(c), newBackup(c), newUpgrade(c), newNode(c), newWhoami(c), newCan(c), newLogin(c), newLogout(c), newToken(c), newOIDC(c))...,
+		grouped(groupNetwork, newStatus(c), newMetrics(c), newUI(c), newNetwork(c), doctor.New(env), backup.New(env), newUpgrade(c), newNode(c), newWhoami(c), newCan(c), newLogin(c), newLogout(c), newToken(c), newOIDC(c))...,
 	)
 	root.AddCommand(grouped(groupOther, newCompletion(c), newSDK(c), newVersion(c))...)
 	root.AddCommand(newSuggest(c))
@@ -113,12 +122,4 @@ func globalFlags(c *cli, root *cobra.Command) {
 	argv.Everywhere(flags, "output")
 	c.register(root, "output", cobra.FixedCompletions(formats, cobra.ShellCompDirectiveNoFileComp))
 	unusedGlobals(c, root)
-}
-
-// verbOf makes a verb that stands before other words and does nothing alone.
-func verbOf(use, short, long string, children ...*cobra.Command) *cobra.Command {
-	cmd := &cobra.Command{Use: use, Short: short, Long: long}
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return incomplete(cmd) }
-	cmd.AddCommand(children...)
-	return cmd
 }

@@ -5,13 +5,15 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/text/unicode/norm"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/literal"
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -61,7 +63,7 @@ ls | jq -R . | flowcli run pyfi.processors.sample.do_this --json-lines`,
 		var first []string // what comes before the ARGs
 		if lines.given {
 			first = []string{""}
-			if i := slices.IndexFunc(args[1:], isLocalFile); i >= 0 && c.in != nil && isTerminal(c.in) {
+			if i := slices.IndexFunc(args[1:], worktree.IsFile); i >= 0 && c.in != nil && isTerminal(c.in) {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), args[1+i], "--json-lines reads from stdin and does not accept a file name").
 					WithHint("flowcli run %s --json-lines < %s", args[0], args[1+i])
 			}
@@ -82,7 +84,7 @@ ls | jq -R . | flowcli run pyfi.processors.sample.do_this --json-lines`,
 			})
 		}
 		err = c.call(cmd.Context(), request, f)
-		if errors.Is(err, messages.NotFound) && isTreeFile(args[0]) {
+		if errors.Is(err, messages.NotFound) && workflow.IsTreeFile(args[0]) {
 			return hinted{err, "to run a workflow file, use: flowcli workflow run " + args[0]}
 		}
 		return err
@@ -103,7 +105,7 @@ func (c *cli) spreadArguments(cmd *cobra.Command, args, first []string, limit ti
 	for _, arg := range args[1:] {
 		name, value, found := strings.Cut(arg, "=")
 		name = norm.NFKC.String(name) // as Python reads names: ö may come as o and two dots
-		if !found || !isIdentifier(name) {
+		if !found || !literal.IsIdentifier(name) {
 			name, value = "", arg
 		}
 		text, err := f.value(name, len(request.Positional), value)
@@ -121,14 +123,4 @@ func (c *cli) spreadArguments(cmd *cobra.Command, args, first []string, limit ti
 		request.Order = append(request.Order, name) // **kwargs keep it
 	}
 	return request, nil
-}
-
-// isIdentifier says whether a text can be the name of a Python argument.
-func isIdentifier(s string) bool {
-	for i, r := range s {
-		if r != '_' && !unicode.IsLetter(r) && (i == 0 || !unicode.IsDigit(r)) {
-			return false
-		}
-	}
-	return s != ""
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -124,7 +125,7 @@ ignores the schedule's overlap setting.`,
 		if c.structured() {
 			return c.write(document.Object{{Name: "ticks", Value: r.Ticks}, {Name: "calls", Value: r.Calls}})
 		}
-		_, err = fmt.Fprintf(c.out, "created %s for %s\n", counted(int64(r.Calls), "call"), counted(int64(r.Ticks), "tick"))
+		_, err = fmt.Fprintf(c.out, "created %s for %s\n", display.Counted(int64(r.Calls), "call"), display.Counted(int64(r.Ticks), "tick"))
 		return err
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -22,7 +23,7 @@ func newSchedulePreview(c *cli) *cobra.Command {
 	zone := cmd.Flags().String("timezone", "", "time zone of the expression, such as Europe/Berlin (default UTC)")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "expected one cron expression, got %s", counted(int64(len(args)), "word")).
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "expected one cron expression, got %s", display.Counted(int64(len(args)), "word")).
 				WithHint("quote the expression so that the shell does not split or expand it: %s", cmd.Example)
 		}
 		net, err := c.connectToLook()

@@ -13,6 +13,8 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -120,8 +122,8 @@ flowcli spawn -n proc1`,
 	for _, f := range appFlags {
 		flags.String(f.flag, "", f.usage)
 	}
-	topic(flags, "Code", "app", "django", "celery", "queues")
-	topic(flags, "Environment", "env-file")
+	command.Topic(flags, "Code", "app", "django", "celery", "queues")
+	command.Topic(flags, "Environment", "env-file")
 	c.completeFields(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *dryRun {
@@ -478,7 +480,7 @@ func (s *spawning) print() error {
 		})
 	}
 	if s.terse {
-		s.c.notef("reloaded: %s", listed(s.sockets))
+		s.c.notef("reloaded: %s", display.List(s.sockets))
 		return nil
 	}
 	for _, name := range s.sockets {

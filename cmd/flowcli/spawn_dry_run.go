@@ -7,14 +7,13 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/encoding/protojson"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/localcode"
 	"github.com/elasticcode/flow/cmd/flowcli/recording"
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/source"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/messages/setting"
 )
 
 const dryRunOp = "spawn --dry-run"
@@ -66,14 +65,14 @@ func (c *cli) dryRunApp(cmd *cobra.Command, fields []field) error {
 
 // selectWorkingCode applies the table in a local repository's working files to a processor, as a node
 // would, and returns those files. typed is the directory that was passed to -g.
-func (c *cli) selectWorkingCode(ctx context.Context, typed string, p *messages.Processor) (codeTree, error) {
+func (c *cli) selectWorkingCode(ctx context.Context, typed string, p *messages.Processor) (localcode.Tree, error) {
 	dir := firstOf(localRepository(p.Gitrepo), p.Gitrepo, ".")
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return codeTree{}, messages.Errorf(messages.Invalid, dryRunOp, withoutUser(p.Gitrepo), "--dry-run works only with a repository in a local directory").WithHint("clone the repository, and pass its path with -g")
+		return localcode.Tree{}, messages.Errorf(messages.Invalid, dryRunOp, withoutUser(p.Gitrepo), "--dry-run works only with a repository in a local directory").WithHint("clone the repository, and pass its path with -g")
 	}
 	table, _, err := workingTable(ctx, firstOf(typed, dir))
 	if err != nil {
-		return codeTree{}, err
+		return localcode.Tree{}, err
 	}
 	if p.Module == "" {
 		p.App, p.Module = table.GetApp(), table.GetModule()
@@ -85,27 +84,27 @@ func (c *cli) selectWorkingCode(ctx context.Context, typed string, p *messages.P
 		p.Module, err = c.moduleIn(ctx, p)
 	}
 	if err != nil {
-		return codeTree{}, err
+		return localcode.Tree{}, err
 	}
-	if folder, _ := git(ctx, dir, "rev-parse", "--show-prefix"); table == nil && folder != "" {
-		return treeIn(dir) // without a table, a folder of a repository is the root of its code
+	if folder, _ := worktree.Git(ctx, dir, "rev-parse", "--show-prefix"); table == nil && folder != "" {
+		return localcode.TreeIn(dir) // without a table, a folder of a repository is the root of its code
 	}
-	return workingTree(ctx, dir)
+	return localcode.WorkingTree(ctx, dir)
 }
 
 // importApp imports a module or an app from its working files with the worker's own loader, and returns its manifest.
-func (c *cli) importApp(ctx context.Context, tree codeTree, p *messages.Processor) (*messages.Manifest, error) {
-	code, err := source.Local(ctx, tree.dir, tree.files, p)
+func (c *cli) importApp(ctx context.Context, tree localcode.Tree, p *messages.Processor) (*messages.Manifest, error) {
+	code, err := source.Local(ctx, tree.Dir, tree.Files, p)
 	if err != nil {
 		return nil, err
 	}
 	reported := ""
 	if code.Language != messages.Shell { // loading a script would run it
 		if reported, err = recording.Load(ctx, recording.Config{Code: code, Manifest: true, Output: c.err}); err != nil {
-			return nil, loadError(dryRunOp, code, err)
+			return nil, localcode.LoadError(dryRunOp, code, err)
 		}
 	}
-	manifest, err := localManifest(dryRunOp, code, reported)
+	manifest, err := localcode.Manifest(dryRunOp, code, reported)
 	switch {
 	case err != nil:
 		return nil, err
@@ -115,21 +114,4 @@ func (c *cli) importApp(ctx context.Context, tree codeTree, p *messages.Processo
 		return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the module has no public function")
 	}
 	return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the app has no tasks").WithHint("mark its functions with @task")
-}
-
-// localManifest returns the manifest of local code, and checks its settings. reported is the manifest
-// of a Python worker.
-func localManifest(op string, code *source.LocalCode, reported string) (*messages.Manifest, error) {
-	manifest := new(messages.Manifest)
-	if text := firstOf(reported, code.Manifest); text != "" {
-		if err := protojson.Unmarshal([]byte(text), manifest); err != nil {
-			return nil, messages.Errorf(messages.Invalid, op, code.Module, "a task has an invalid setting: %v", err)
-		}
-	} else {
-		for _, f := range code.Functions {
-			manifest.Functions = append(manifest.Functions, proto.CloneOf(f))
-			manifest.Sockets = append(manifest.Sockets, &messages.AppSocket{Name: code.Module + "." + f.Name, Socket: &messages.Socket{Function: f.Name}})
-		}
-	}
-	return manifest, setting.Resolve(manifest)
 }

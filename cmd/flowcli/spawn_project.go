@@ -5,13 +5,12 @@ import (
 	"errors"
 	"io/fs"
 	"net/url"
-	"os"
 	"path"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/project"
 	"github.com/elasticcode/flow/messages"
 )
@@ -32,17 +31,13 @@ func defaultRepository(ctx context.Context, flags *pflag.FlagSet) error {
 // the root of the directory's repository, or the directory itself if it is not in one.
 func workingTable(ctx context.Context, dir string) (table *messages.Project, root string, err error) {
 	folder := ""
-	if root, err = git(ctx, dir, "rev-parse", "--show-toplevel"); err != nil {
+	if root, err = worktree.Git(ctx, dir, "rev-parse", "--show-toplevel"); err != nil {
 		root = dir
-	} else if folder, err = git(ctx, dir, "rev-parse", "--show-prefix"); err != nil {
+	} else if folder, err = worktree.Git(ctx, dir, "rev-parse", "--show-prefix"); err != nil {
 		return nil, "", err
 	}
-	table, err = project.At(filesIn(root), folder)
+	table, err = project.At(worktree.Reader(root), folder)
 	return table, root, err
-}
-
-func filesIn(dir string) project.Reader {
-	return func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, filepath.FromSlash(file))) }
 }
 
 // typedDirectory returns the directory that was passed to -g, or "" if the flag has a URL.
@@ -106,12 +101,12 @@ func (s *spawning) selectCode(ctx context.Context, typed string, named bool) (er
 func committedTable(ctx context.Context, dir, typed string, p *messages.Processor) (table *messages.Project, err error) {
 	folder := ""
 	if typed != "" {
-		if folder, err = git(ctx, typed, "rev-parse", "--show-prefix"); err != nil {
+		if folder, err = worktree.Git(ctx, typed, "rev-parse", "--show-prefix"); err != nil {
 			return nil, err
 		}
 	}
 	return project.At(func(file string) ([]byte, error) {
-		text, err := git(ctx, dir, "cat-file", "blob", "--end-of-options", firstOf(p.Commit, p.Gittag, p.Branch, "HEAD")+":"+file)
+		text, err := worktree.Git(ctx, dir, "cat-file", "blob", "--end-of-options", firstOf(p.Commit, p.Gittag, p.Branch, "HEAD")+":"+file)
 		if err != nil {
 			return nil, fs.ErrNotExist // the node reports a missing repository or reference
 		}

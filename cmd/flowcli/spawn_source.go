@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/elasticcode/flow/cmd/flowcli/dev"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -20,11 +21,11 @@ func (s *spawning) settleSource(ctx context.Context) error {
 	}
 	has, wants := there.Object.GetProcessor(), s.processor.GetProcessor()
 	s.retargets = s.selected && has.GetModule() != wants.Module
-	s.replaces = s.sameTarget(has) && hasSavesOf(has.GetGitrepo(), wants.Gitrepo) || s.replace && s.areSavesOf(has)
+	s.replaces = s.sameTarget(has) && dev.HasSavesOf(has.GetGitrepo(), wants.Gitrepo) || s.replace && s.areSavesOf(has)
 	if err := s.sameCode(there.Object); err != nil {
 		return err
 	}
-	if isStore(wants.Gitrepo) && !slices.Contains(s.paths, "processor.gitrepo") {
+	if dev.IsStore(wants.Gitrepo) && !slices.Contains(s.paths, "processor.gitrepo") {
 		s.step("processor %s runs the files that flowcli dev last loaded; to deploy the committed code, run: flowcli spawn -g . -m %s", s.processor.Name, wants.Module)
 	}
 	for _, text := range has.GetOverrides() {
@@ -57,5 +58,5 @@ func (s *spawning) settleSource(ctx context.Context) error {
 // so that `spawn -g .` can switch back. The working files have none of its branches, tags or commits.
 func (s *spawning) areSavesOf(has *messages.Processor) bool {
 	wants := s.processor.GetProcessor()
-	return s.sameTarget(has) && hasSavesOf(wants.Gitrepo, has.GetGitrepo()) && has.GetBranch()+has.GetGittag()+has.GetCommit() == ""
+	return s.sameTarget(has) && dev.HasSavesOf(wants.Gitrepo, has.GetGitrepo()) && has.GetBranch()+has.GetGittag()+has.GetCommit() == ""
 }

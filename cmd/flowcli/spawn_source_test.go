@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/cmd/flowcli/dev"
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -34,18 +36,39 @@ func TestSpawnReplacesDevFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	store, err := storeOf(dir)
+	store, err := dev.StoreOf(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	f, s := spawningShell(t)
-	s.run("spawn", "-g", fileURL(store), "-m", "my.module")
+	s.run("spawn", "-g", worktree.FileURL(store), "-m", "my.module")
 	if r := s.run("spawn", "-n", "my.module"); !strings.Contains(r.err, "runs the files that flowcli dev last loaded") {
 		t.Errorf("stderr: %s", r.err)
 	}
-	complains(t, s.run("spawn", "-g", fileURL(t.TempDir()), "-m", "my.module"), 4, "already exists")
-	wants(t, s.run("spawn", "-g", fileURL(dir), "-m", "my.module"), 0, "my.module.do_this\n")
-	if m := last[*messages.UpdateRequest](t, f); strings.Join(m.Fields, " ") != "processor.gitrepo" || m.Object.GetProcessor().Gitrepo != fileURL(dir) {
+	complains(t, s.run("spawn", "-g", worktree.FileURL(t.TempDir()), "-m", "my.module"), 4, "already exists")
+	wants(t, s.run("spawn", "-g", worktree.FileURL(dir), "-m", "my.module"), 0, "my.module.do_this\n")
+	if m := last[*messages.UpdateRequest](t, f); strings.Join(m.Fields, " ") != "processor.gitrepo" || m.Object.GetProcessor().Gitrepo != worktree.FileURL(dir) {
 		t.Errorf("update: %v", m)
+	}
+}
+
+func TestDevReplacesOnlyItsOwnRepository(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	dir, err := filepath.EvalSymlinks(t.TempDir())
+	store, other := dev.StoreOf(dir)
+	if err != nil || other != nil {
+		t.Fatal(err, other)
+	}
+	s := &spawning{processor: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Module: "m", Gitrepo: worktree.FileURL(store)}}}}
+	for has, want := range map[*messages.Processor]bool{
+		{Module: "m", Gitrepo: worktree.FileURL(dir)}:               true,
+		{Module: "m", Gitrepo: worktree.FileURL(dir), Gittag: "v1"}: false,
+		{Module: "n", Gitrepo: worktree.FileURL(dir)}:               false,
+		{Module: "m", Gitrepo: worktree.FileURL(t.TempDir())}:       false,
+		{Module: "m", Gitrepo: "https://example.org" + dir}:         false,
+	} {
+		if got := s.areSavesOf(has); got != want {
+			t.Errorf("of %v: %v", has, got)
+		}
 	}
 }

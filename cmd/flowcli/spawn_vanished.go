@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -149,7 +150,7 @@ func (s *spawning) checkRemovedClasses(ctx context.Context, vanished []*messages
 			return err
 		}
 		if actors.Total > 0 {
-			return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "removing class %s would delete the state of %s", class, counted(actors.Total, "actor")).
+			return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "removing class %s would delete the state of %s", class, display.Counted(actors.Total, "actor")).
 				WithHint("nothing was changed; add --force to delete the state. If you renamed the class, keep its state with @actor(name=%q)", class)
 		}
 	}

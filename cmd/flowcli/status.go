@@ -9,7 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/doctor"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/netinfo"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -57,7 +60,7 @@ type networkStatus struct {
 	up                              int
 	running, queued                 *int64
 	processors, failures, approvals *int64
-	problems                        []finding // the failed checks
+	problems                        []doctor.Finding // the failed checks
 	warnings                        int64
 	sockets                         *messages.HealthReport // nil if unknown
 }
@@ -76,12 +79,12 @@ func readStatus(ctx context.Context, net *client.Client) (*networkStatus, error)
 			s.up++
 		}
 	}
-	findings, err := examine(ctx, plainWording, net)
+	findings, err := doctor.Examine(ctx, plainWording, net)
 	for _, f := range findings {
-		switch f.state {
-		case healthFail:
+		switch f.State {
+		case doctor.Fail:
 			s.problems = append(s.problems, f)
-		case healthWarn:
+		case doctor.Warn:
 			s.warnings++
 		}
 	}
@@ -133,7 +136,7 @@ func (c *cli) printStatus(s *networkStatus) error {
 	}
 	redundancy := "no redundancy"
 	if n := s.info.LossesTolerated; n > 0 {
-		redundancy = "tolerates " + counted(int64(n), "failure")
+		redundancy = "tolerates " + display.Counted(int64(n), "failure")
 	}
 	sockets := "unknown"
 	if s.sockets != nil {
@@ -145,12 +148,12 @@ func (c *cli) printStatus(s *networkStatus) error {
 		count(s.failures, "flowcli failures"), count(s.approvals, "flowcli workflow ls --waiting"), count(&s.warnings, "flowcli doctor"),
 	}
 	if s.info.Backup != nil {
-		labels, values = append(labels, "Backup"), append(values, backupText(s.info.Backup))
+		labels, values = append(labels, "Backup"), append(values, netinfo.BackupText(s.info.Backup))
 	}
 	err := c.record(labels, values)
 	var rows [][]string
 	for _, f := range s.problems {
-		rows = append(rows, []string{f.what, f.details, f.fix})
+		rows = append(rows, []string{f.What, f.Details, f.Fix})
 	}
 	for _, h := range s.sockets.GetSockets() {
 		state := "queued"
@@ -168,7 +171,7 @@ func (c *cli) printStatus(s *networkStatus) error {
 func (s *networkStatus) document() document.Object {
 	problems := []document.Object{}
 	for _, f := range s.problems {
-		problems = append(problems, document.Object{{Name: "check", Value: f.what}, {Name: "details", Value: f.details}, {Name: "fix", Value: orNull(f.fix)}})
+		problems = append(problems, document.Object{{Name: "check", Value: f.What}, {Name: "details", Value: f.Details}, {Name: "fix", Value: orNull(f.Fix)}})
 	}
 	var sockets any
 	if s.sockets != nil {
@@ -183,6 +186,6 @@ func (s *networkStatus) document() document.Object {
 		{Name: "losses_tolerated", Value: s.info.LossesTolerated}, {Name: "processors", Value: s.processors}, {Name: "running", Value: s.running},
 		{Name: "queued", Value: s.queued}, {Name: "failures", Value: s.failures}, {Name: "approvals", Value: s.approvals},
 		{Name: "warnings", Value: s.warnings}, {Name: "problems", Value: problems}, {Name: "sockets", Value: sockets},
-		{Name: "backup", Value: backupDocument(s.info.Backup)},
+		{Name: "backup", Value: netinfo.BackupDocument(s.info.Backup)},
 	}
 }

@@ -1,9 +1,6 @@
 package main
 
 import (
-	"bytes"
-	"compress/zlib"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,6 +15,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/localcode"
 	"github.com/elasticcode/flow/internal/storedrepo"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -46,12 +44,6 @@ func operands(min, max int) cobra.PositionalArgs {
 }
 
 func storedName(typed string) string { return strings.TrimPrefix(typed, messages.StoredPrefix) }
-
-func repositoryReader(net *client.Client) storedrepo.Reader {
-	return func(ctx context.Context, m *messages.ReadRepositoryRequest) (*messages.ReadRepositoryResponse, error) {
-		return client.Ask(ctx, net, messagesconnect.ObjectsClient.ReadRepository, m)
-	}
-}
 
 func newStoredRepositories(c *cli) *cobra.Command {
 	return &cobra.Command{
@@ -100,7 +92,7 @@ repository's other files are unchanged. The commit is not deployed until you run
 		if err != nil {
 			return err
 		}
-		latest, err := repositoryReader(net)(cmd.Context(), &messages.ReadRepositoryRequest{Repository: m.Repository, Rows: 1})
+		latest, err := localcode.RepositoryReader(net)(cmd.Context(), &messages.ReadRepositoryRequest{Repository: m.Repository, Rows: 1})
 		if err != nil && !errors.Is(err, messages.NotFound) {
 			return err
 		}
@@ -159,53 +151,17 @@ and still roll back to any of them. The command needs git.`,
 			if err != nil {
 				return err
 			}
-			commits, err := storedrepo.History(cmd.Context(), repositoryReader(net), name, "")
+			commits, err := storedrepo.History(cmd.Context(), localcode.RepositoryReader(net), name, "")
 			if err != nil {
 				return err
 			}
-			if err := writeRepository(cmd.Context(), dir, commits); err != nil {
+			if err := localcode.WriteRepository(cmd.Context(), dir, commits); err != nil {
 				return err
 			}
 			c.notef("exported %s%s to %s; the latest commit is %s", messages.StoredPrefix, name, dir, short(commits[len(commits)-1].Hash))
 			return nil
 		},
 	}
-}
-
-// writeRepository creates a git repository from commits, oldest first, and checks out the last one.
-func writeRepository(ctx context.Context, dir string, commits []*messages.StoredCommit) error {
-	if len(commits) == 0 {
-		return messages.Errorf(messages.NotFound, "export to", dir, "the repository has no commits")
-	}
-	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return err
-	}
-	// The options override GIT_DIR and GIT_WORK_TREE, which could name another repository.
-	run := func(args ...string) error {
-		_, err := git(ctx, dir, append([]string{"--git-dir=.git", "--work-tree=."}, args...)...)
-		return err
-	}
-	if err := run("init", "--quiet", "--object-format=sha1", "--initial-branch="+storedrepo.Branch); err != nil {
-		return err
-	}
-	for _, commit := range commits {
-		for _, o := range storedrepo.Objects(commit) {
-			if err := writeLooseObject(filepath.Join(dir, ".git", "objects"), o); err != nil {
-				return err
-			}
-		}
-	}
-	return run("reset", "--quiet", "--hard", commits[len(commits)-1].Hash)
-}
-
-func writeLooseObject(objects string, o storedrepo.Object) error {
-	var compressed bytes.Buffer
-	w, hash := zlib.NewWriter(&compressed), o.Hash()
-	_, err := w.Write(o.Encode())
-	if err := errors.Join(err, w.Close(), os.MkdirAll(filepath.Join(objects, hash[:2]), 0o777)); err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(objects, hash[:2], hash[2:]), compressed.Bytes(), 0o644)
 }
 
 func newDropRepository(c *cli) *cobra.Command {

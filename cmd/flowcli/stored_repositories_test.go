@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/elasticcode/flow/cmd/flowcli/localcode"
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/storedrepo"
 	"github.com/elasticcode/flow/messages"
 )
@@ -19,13 +21,13 @@ func TestExportIsAValidGitRepositoryWithTheSameHashes(t *testing.T) {
 	}
 	second.Hash = storedrepo.Hash(second)
 	dir := filepath.Join(t.TempDir(), "shop")
-	if err := writeRepository(t.Context(), dir, []*messages.StoredCommit{first, second}); err != nil {
+	if err := localcode.WriteRepository(t.Context(), dir, []*messages.StoredCommit{first, second}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := git(t.Context(), dir, "fsck", "--strict"); err != nil {
+	if _, err := worktree.Git(t.Context(), dir, "fsck", "--strict"); err != nil {
 		t.Error(err)
 	}
-	log, err := git(t.Context(), dir, "log", "--format=%H %an", "main")
+	log, err := worktree.Git(t.Context(), dir, "log", "--format=%H %an", "main")
 	if want := second.Hash + " oidc:bob\n" + first.Hash + " ann admin"; err != nil || log != want {
 		t.Errorf("got the log %q (%v), want %q", log, err, want)
 	}

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -82,7 +83,7 @@ func (c *cli) cancelMany(cmd *cobra.Command, net *client.Client, wanted *callQue
 		c.notef("no matching calls")
 		return nil
 	}
-	if err := c.sure(cmd, yes, fmt.Sprintf("%s will be cancelled.", counted(total, "call"))); err != nil {
+	if err := c.sure(cmd, yes, fmt.Sprintf("%s will be cancelled.", display.Counted(total, "call"))); err != nil {
 		return err
 	}
 	cancelled, others := 0, 0
@@ -103,7 +104,7 @@ func (c *cli) cancelMany(cmd *cobra.Command, net *client.Client, wanted *callQue
 		}
 		return err
 	})
-	c.notef("%s cancelled, %d already completed", counted(int64(cancelled), "call"), others)
+	c.notef("%s cancelled, %d already completed", display.Counted(int64(cancelled), "call"), others)
 	return err
 }
 
@@ -120,4 +121,11 @@ func (c *cli) countCalls(ctx context.Context, net *client.Client, wanted *callQu
 		return nil
 	})
 	return total, err
+}
+
+func newWorkflowCancel(c *cli) *cobra.Command {
+	cmd := newTaskCancel(c)
+	cmd.Short = "Cancel a workflow and its running steps"
+	cmd.Example = "flowcli workflow cancel 0193a1b2-c3d4-7001-8f00-0123456789ab"
+	return cmd
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages/amount"
 	"github.com/elasticcode/flow/messages/setting"
 )
@@ -29,7 +30,7 @@ type sinceValue struct {
 
 // timeLayouts lists the accepted formats: the table format, shorter forms of it, and RFC 3339. The default
 // zone is UTC, as in tables.
-var timeLayouts = []string{timeLayout, "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05", "2006-01-02 15:04", time.DateOnly, time.RFC3339}
+var timeLayouts = []string{display.TimeLayout, "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05", "2006-01-02 15:04", time.DateOnly, time.RFC3339}
 
 // days maps day names to the number of days before today. Days start at midnight UTC.
 var days = map[string]int{"today": 0, "yesterday": 1}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 )
 
 // transfer counts the bytes written to it, and shows a progress bar if that takes a while. The zero
@@ -31,7 +33,7 @@ func (t *transfer) Write(p []byte) (int, error) {
 	t.done = min(t.done+int64(len(p)), t.total)
 	if now := time.Now(); t.total > 0 && now.After(t.next) {
 		t.next = now.Add(barEvery)
-		t.draw(fmt.Sprintf("[%-*s] %s of %s, %s", barWidth, strings.Repeat("=", int(barWidth*t.done/t.total)), bytesText(t.done), bytesText(t.total), t.what))
+		t.draw(fmt.Sprintf("[%-*s] %s of %s, %s", barWidth, strings.Repeat("=", int(barWidth*t.done/t.total)), display.Bytes(t.done), display.Bytes(t.total), t.what))
 	}
 	return len(p), nil
 }

@@ -8,7 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/elasticcode/flow/cmd/flowcli/doctor"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/netinfo"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -107,13 +109,13 @@ func upgradeChecks(say wording, info *messages.NetworkInfo, now time.Time) []upg
 	level := upgradeCheck{what: "feature level", details: fmt.Sprint(info.FeatureLevel)}
 	switch {
 	case most > least:
-		level.details = featureLevel(info)
+		level.details = netinfo.FeatureLevel(info)
 	case least > info.FeatureLevel && info.LevelDue > 0:
 		level.details = fmt.Sprintf("%d; %d on %s", info.FeatureLevel, least, time.UnixMicro(info.LevelDue).UTC().Format(time.RFC3339))
 		level.fix = say("you can roll back any node until then; to finish now, run: flowcli upgrade finish", "until then each node can go back; flowcli upgrade finish does not wait")
 	}
 	losses := upgradeCheck{what: "losses tolerated", details: fmt.Sprint(info.LossesTolerated)}
-	if info.LossesTolerated < 1 && len(serversOf(info)) > 1 {
+	if info.LossesTolerated < 1 && len(netinfo.Servers(info)) > 1 {
 		losses.fix = say("wait before restarting the next node; flowcli network shows lagging replicas", "wait before the next node is restarted: flowcli network says who lags")
 	}
 	backup := upgradeCheck{what: "last backup", details: "none"}
@@ -130,11 +132,11 @@ func upgradeChecks(say wording, info *messages.NetworkInfo, now time.Time) []upg
 func diskCheck(say wording, info *messages.NetworkInfo) upgradeCheck {
 	check, fullest := upgradeCheck{what: "disks", details: say("unknown", "not known")}, 0.0
 	for _, o := range info.Nodes {
-		if used := ratio(o.GetNode().GetDiskusage(), o.GetNode().GetDisksize()); used > fullest {
+		if used := netinfo.Ratio(o.GetNode().GetDiskusage(), o.GetNode().GetDisksize()); used > fullest {
 			check.details, fullest = fmt.Sprintf(say("the fullest is %.0f%% full, on %s", "%.0f %% full at most, on %s"), 100*used, o.Name), used
 		}
 	}
-	if fullest > fullDisk {
+	if fullest > doctor.FullDisk {
 		check.fix = say("free some space before restarting the next node", "make room before the next node is restarted")
 	}
 	return check

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -93,7 +94,7 @@ func (w *waiting) look(ctx context.Context, patience time.Duration) {
 		if err != nil {
 			return
 		}
-		if id, call := callOfKey(ctx, w.net, socket.Object, w.request.Id); call != nil {
+		if id, call := callinfo.ByKey(ctx, w.net, socket.Object, w.request.Id); call != nil {
 			w.id, w.seen = id, call
 		}
 		return
@@ -116,13 +117,13 @@ func (w *waiting) tell(ctx context.Context) {
 		now, what = its, ""
 	}
 	told := now
-	if causeOf(w.seen) == "retry" {
+	if callinfo.Cause(w.seen) == "retry" {
 		told = fmt.Sprintf("retry %d", w.seen.Attempts) // the time that is left changes with each look
 	}
 	if told != w.told {
 		w.told = told
 		w.c.notef("%s%s", what, now)
-		if causeOf(w.seen) == "no_cpu" {
+		if callinfo.Cause(w.seen) == "no_cpu" {
 			w.tellLack(ctx)
 		}
 	}

@@ -1,9 +1,5 @@
 package main
 
-// A wording chooses between two versions of a text for stdout. Scripts depend on the classic version,
-// so it never changes. The plain version is for people at a terminal.
-type wording func(plain, classic string) string
-
 // say is the wording for this run's stdout.
 func (c *cli) say(plain, classic string) string {
 	if c.forPeople() {

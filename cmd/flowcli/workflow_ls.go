@@ -3,10 +3,19 @@ package main
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/argv"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/tree"
 )
 
 // isMember reports whether a workflow is a member of another workflow's map. A member has its parent's
@@ -155,4 +164,78 @@ func (c *cli) awaitingTable(ctx context.Context, around ancestors, calls []*mess
 		c.notef("to see a request, run: flowcli workflow show ID; to answer it, run: flowcli approve ID or flowcli reject ID")
 	}
 	return nil
+}
+
+func newWorkflowLs(c *cli) *cobra.Command {
+	f := &callsFlags{page: 1, workflows: true}
+	cmd := &cobra.Command{
+		Use:   "ls [NAME]",
+		Short: "List workflows, or the runs of a named workflow, newest first",
+		Long: `List workflows, or the runs of a named workflow, newest first. Calls of durable
+functions are also listed, with the function's socket as the workflow name.
+
+--waiting, -i, -o jsonl and --csv list all workflows, unless you pass --page or --rows.
+Otherwise, table, JSON and YAML output show one page and indicate whether there are more.`,
+		Example: "flowcli workflow ls\nflowcli workflow ls nightly --state failed\nflowcli workflow ls --waiting\nflowcli workflow ls --saved",
+		Args:    atMostOne,
+	}
+	flags := cmd.Flags()
+	waiting := flags.Bool("waiting", false, "list only workflows that are waiting for an answer, and show the event")
+	stalled := flags.Bool("stalled", false, "list all durable calls that are stalled and cannot continue, and show the reason")
+	saved := flags.Bool("saved", false, "list saved workflows")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		f.name = objectName(firstOf(args...))
+		if *saved && f.name != "" {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), f.name, "--saved lists all saved workflows, so it cannot be used with a name").WithHint("flowcli workflow show %s", f.name)
+		}
+		if *saved {
+			return c.listSaved(cmd.Context())
+		}
+		if *stalled {
+			return c.listStalled(cmd.Context(), f)
+		}
+		f.whole = !cmd.Flag("page").Changed && !cmd.Flag("rows").Changed
+		return c.listWorkflows(cmd.Context(), f, *waiting)
+	}
+	flags.StringVar(&f.id, "id", "", "filter by workflow ID; without a value, print only IDs")
+	argv.Optional(flags, "id", show)
+	flags.IntVar(&f.page, "page", 1, "page number")
+	flags.IntVar(&f.rows, "rows", defaultRows, "rows per page, up to 1000, or up to 100 for JSON and YAML")
+	flags.BoolVar(&f.unfinished, "unfinished", false, "list only workflows that have not completed")
+	flags.StringSliceVar(&f.states, "state", nil, "filter by state")
+	for long, short := range map[string]string{"id": "i", "page": "p", "rows": "r", "unfinished": "u"} {
+		argv.Short(flags, long, short)
+	}
+	c.register(cmd, "state", cobra.FixedCompletions([]string{"finished", "failed", "cancelled"}, cobra.ShellCompDirectiveNoFileComp))
+	return cmd
+}
+
+// listSaved lists the saved workflows.
+func (c *cli) listSaved(ctx context.Context) error {
+	net, err := c.connectToLook()
+	if err != nil {
+		return err
+	}
+	var rows [][]string
+	list := []any{}
+	_, err = everyObject(ctx, net, &messages.ListRequest{Kind: messages.Kind_KIND_PROCESSOR}, math.MaxInt, func(o *messages.Object) {
+		saved := workflow.SavedIn(o)
+		if saved == nil {
+			return
+		}
+		root, err := tree.Read([]byte(saved.Code))
+		if err != nil {
+			return
+		}
+		rows = append(rows, []string{o.Name, strconv.FormatUint(saved.Version, 10), o.Owner, clock(o.Lastupdated), strings.Replace(o.Status, "running", "ready", 1)})
+		list = append(list, document.Object{{Name: "name", Value: o.Name}, {Name: "version", Value: saved.Version}, {Name: "owner", Value: o.Owner},
+			{Name: "status", Value: o.Status}, {Name: "workflow", Value: root}})
+	})
+	if err != nil {
+		return err
+	}
+	if c.structured() {
+		return c.write(limitRows(c, list))
+	}
+	return c.table([]string{"Name", "Version", "Owner", "Last Updated", "Status"}, rows)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -26,7 +27,7 @@ func TestSaveDoesNotReplaceFunctionSocket(t *testing.T) {
 		t.Errorf("there are %v", f.objects)
 	}
 	f.add(&messages.Object{Name: "shop.total", Kind: messages.Kind_KIND_PROCESSOR, Spec: &messages.Object_Processor{Processor: &messages.Processor{BuiltinEcho: true,
-		Overrides: []*messages.Override{{Function: savedFunction}}}}})
+		Overrides: []*messages.Override{{Function: workflow.SavedFunction}}}}})
 	if r := s.run("workflow", "rm", "shop.total"); r.code != 0 || len(f.objects) != 1 || f.objects[0].Kind != messages.Kind_KIND_SOCKET {
 		t.Errorf("%+v leaves %v", r, f.objects)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/tree"
@@ -172,7 +173,7 @@ func TestWorkflowRunLines(t *testing.T) {
 func TestSavedWorkflowRoundTrips(t *testing.T) {
 	f := socketIn()
 	f.add(&messages.Object{Name: "nightly", Kind: messages.Kind_KIND_PROCESSOR, Spec: &messages.Object_Processor{Processor: &messages.Processor{BuiltinEcho: true,
-		Overrides: []*messages.Override{{Function: savedFunction, Code: `{"pipeline":["a",{"run":"b","args":["x: 1"]}],"name":"nightly"}`}}}}})
+		Overrides: []*messages.Override{{Function: workflow.SavedFunction, Code: `{"pipeline":["a",{"run":"b","args":["x: 1"]}],"name":"nightly"}`}}}}})
 	s := newShell(t, f)
 	shown := s.run("workflow", "show", "nightly")
 	wants(t, shown, 0, "name: nightly\npipeline:\n  - run: a\n  - run: b\n    args:\n      - 'x: 1'\n")

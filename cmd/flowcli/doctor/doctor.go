@@ -1,0 +1,171 @@
+// Package doctor implements flowcli doctor, which checks the health of a network and of this machine.
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Env is what this package needs from a run of flowcli.
+type Env interface {
+	command.Env
+	// HasLocalNode reports whether a node runs on this machine.
+	HasLocalNode() bool
+	// Capture runs another flowcli command against the same network, and returns what it prints.
+	Capture(ctx context.Context, args []string) (stdout, stderr []byte)
+}
+
+// New returns the command that checks the health of the network.
+func New(env Env) *cobra.Command {
+	var bundle string
+	cmd := &cobra.Command{
+		Use:   "doctor",
+		Short: "Diagnose problems with the network (cluster) and suggest fixes",
+		Long: `Diagnose problems with the network and this machine, and suggest fixes.
+
+The checks cover nodes, quorums, versions, clocks, disks, memory, backups, processors,
+failed calls, isolation and the programs that workers need. The exit code is 11 if a
+check fails.
+
+--bundle writes a support bundle that describes the network's nodes, groups, slots,
+objects, dead letters and audit log. The bundle excludes call arguments, schedule data,
+code, the error messages of calls, and secrets.`,
+		Example: "flowcli doctor\nflowcli doctor || mail -s 'flow is unhealthy' ops@example.org\nflowcli doctor --bundle support.tar.gz",
+		Args:    command.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if bundle != "" {
+				return writeBundle(cmd.Context(), env, bundle)
+			}
+			network, err := env.ConnectToRead()
+			if err != nil {
+				return err
+			}
+			findings, err := Examine(cmd.Context(), env.Say, network)
+			if err != nil {
+				return err
+			}
+			if env.HasLocalNode() { // workers run on this machine
+				findings = append(findings, examineMachine(env.Say)...)
+			}
+			slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(b.State, a.State) })
+			if err := writeFindings(env, findings); err != nil {
+				return err
+			}
+			if findings[0].State == Fail {
+				return command.ActionNeeded{}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&bundle, "bundle", "", "write a support bundle to this new .tar.gz file")
+	return cmd
+}
+
+// Health is the severity of a finding.
+type Health int
+
+const (
+	OK Health = iota
+	Warn
+	Fail
+)
+
+func (h Health) String() string { return [...]string{"fine", "look", "wrong"}[h] }
+
+// Finding is the result of one check.
+type Finding struct {
+	What    string
+	State   Health
+	Details string
+	Fix     string // empty if no action is needed
+}
+
+func writeFindings(env Env, findings []Finding) error {
+	var rows [][]string
+	documents := []document.Object{}
+	for _, f := range findings {
+		rows = append(rows, []string{f.What, f.State.String(), f.Details, f.Fix})
+		documents = append(documents, document.Object{{Name: "check", Value: f.What}, {Name: "status", Value: f.State.String()},
+			{Name: "is", Value: f.Details}, {Name: "todo", Value: document.OrNull(f.Fix)}})
+	}
+	if env.Structured() {
+		return env.WriteList(documents, document.Object{{Name: "checks", Value: documents}})
+	}
+	return env.WriteTable([]string{"Check", "Status", "Is", "To do"}, rows)
+}
+
+// isClosed reports whether the network has authentication.
+func isClosed(ctx context.Context, network *client.Client) bool {
+	found, err := network.List(ctx, &messages.ListRequest{Kind: messages.Kind_KIND_NETWORK})
+	if err != nil || len(found.Objects) == 0 { // only a closed network hides this object
+		return err == nil || errors.Is(err, messages.Denied)
+	}
+	return found.Objects[0].GetNetwork().GetAccess() == "closed"
+}
+
+// Examine checks the network. A failed request is also a finding.
+func Examine(ctx context.Context, say command.Wording, network *client.Client) ([]Finding, error) {
+	began := time.Now()
+	info, err := network.Network(ctx)
+	if err != nil {
+		return nil, err
+	}
+	findings := examineNetwork(say, info, time.Now())
+	if took := time.Since(began); took > time.Second {
+		findings = append(findings, Finding{"answer", Warn, fmt.Sprintf(say("%s took %s to report the network's status", "%s took %s to tell of the network"), info.SeenBy, took.Round(time.Millisecond)),
+			say("its machine may be overloaded; see flowcli ls nodes", "its machine may have too much to do: flowcli ls nodes")})
+	}
+	if slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return g.Problem != "" }) {
+		return findings, nil // other requests would fail too
+	}
+	usage, _ := network.CheckBlobs(ctx) // the node may be older, or the user may lack the permission
+	findings = append(findings, examineBlobs(usage)...)
+	findings = append(findings, examineBlobData(usage)...)
+	slots, _ := network.Slots(ctx, &messages.ListSlotsRequest{}) // the user may lack the permission
+	findings = append(findings, examineFsync(say, slots.GetNodes())...)
+	findings = append(findings, examineIsolation(info.Nodes, isClosed(ctx, network))...)
+	var processors []*messages.Object
+	for o, err := range network.All(ctx, messages.Kind_KIND_PROCESSOR, "") {
+		if err != nil {
+			return append(findings, Finding{"processors", Fail, err.Error(), ""}), nil
+		}
+		processors = append(processors, o)
+	}
+	findings = append(findings, examineProcessors(say, processors)...)
+	findings = append(findings, examineStalled(ctx, network)...)
+	dead, err := network.ListDead(ctx, &messages.ListDeadRequest{Rows: 100})
+	if err != nil {
+		return append(findings, Finding{"failed calls", Fail, err.Error(), ""}), nil
+	}
+	if n := len(dead.Letters); n > 0 {
+		many := display.Counted(int64(n), "dead letter")
+		if dead.NextPageToken != "" {
+			many = fmt.Sprintf("more than %d dead letters", n)
+		}
+		return append(findings, Finding{"failed calls", Warn, many, say("inspect them with flowcli ls dead, and retry them with flowcli dead redrive", "flowcli ls dead shows why; flowcli dead redrive sends them again")}), nil
+	}
+	return append(findings, Finding{"failed calls", OK, say("none", "none is left"), ""}), nil
+}
+
+// examineStalled reports stalled durable calls, if there are any.
+func examineStalled(ctx context.Context, net *client.Client) []Finding {
+	stalled, _ := net.ListCalls(ctx, &messages.ListCallsRequest{Durable: true, Stalled: true, Rows: 1}) // other checks report errors
+	if len(stalled.GetCalls()) == 0 || stalled.Calls[0].Stalled == "" {
+		return nil
+	}
+	first := stalled.Calls[0]
+	return []Finding{{"stalled calls", Warn, fmt.Sprintf("%s cannot continue; %s: %s", display.Counted(max(stalled.Total, 1), "durable call"), first.Socket, first.Stalled),
+		"list them with flowcli workflow ls --stalled"}}
+}

@@ -1,0 +1,72 @@
+package localcode
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+	"github.com/elasticcode/flow/messages/setting"
+)
+
+// Env reads the user's environment variables, and prints warnings.
+type Env interface {
+	Getenv(name string) string
+	Notef(format string, args ...any)
+}
+
+// PythonUsage is the help of the flag --python.
+const PythonUsage = `interpreter that runs the code on this machine (default "python3", or "node" for Node.js code)`
+
+// Processor returns how a processor loads its code, and warns of the secrets that are missing here.
+func Processor(ctx context.Context, env Env, net *client.Client, name string) (*messages.RecordedProcessor, error) {
+	p, err := client.Ask(ctx, net, messagesconnect.RecordingsClient.GetProcessor, &messages.GetRecordedProcessorRequest{Processor: name})
+	if err != nil {
+		return nil, err
+	}
+	if _, builtin := messages.BuiltinOf(p.Code.GetGitrepo()); builtin || p.Code.GetModule()+p.Code.GetModulepath() == "" {
+		return nil, messages.Errorf(messages.Invalid, "run the code of", "processor "+p.Name, "the processor has no code from a repository")
+	}
+	if missing := slices.DeleteFunc(slices.Clone(p.Secrets), func(name string) bool { return env.Getenv(name) != "" }); len(missing) > 0 {
+		env.Notef("warning: secrets are never fetched; if the code needs them, set these variables: %s", display.List(missing))
+	}
+	return p, nil
+}
+
+// Manifest returns the manifest of local code, and checks its settings. reported is the manifest
+// of a Python worker.
+func Manifest(op string, code *source.LocalCode, reported string) (*messages.Manifest, error) {
+	manifest := new(messages.Manifest)
+	if text := cmp.Or(reported, code.Manifest); text != "" {
+		if err := protojson.Unmarshal([]byte(text), manifest); err != nil {
+			return nil, messages.Errorf(messages.Invalid, op, code.Module, "a task has an invalid setting: %v", err)
+		}
+	} else {
+		for _, f := range code.Functions {
+			manifest.Functions = append(manifest.Functions, proto.CloneOf(f))
+			manifest.Sockets = append(manifest.Sockets, &messages.AppSocket{Name: code.Module + "." + f.Name, Socket: &messages.Socket{Function: f.Name}})
+		}
+	}
+	return manifest, setting.Resolve(manifest)
+}
+
+// LoadError explains worker.ErrLoad, and returns other errors unchanged.
+func LoadError(op string, code *source.LocalCode, err error) error {
+	if !errors.Is(err, worker.ErrLoad) {
+		return err
+	}
+	hint := "if a package is missing, activate the project's virtual environment, or choose its interpreter with --python"
+	if code.Language == messages.NodeJS {
+		hint = "if a package is missing, install the project's packages, and build it if necessary"
+	}
+	return messages.Errorf(messages.Invalid, op, code.Module, "cannot load the code with %s", code.Interpreter).WithHint("%s", hint)
+}

@@ -1,0 +1,32 @@
+package workflow
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/cmd/flowcli/command"
+)
+
+// fileWith is an input whose files all have the same text.
+type fileWith struct {
+	command.Input
+	text string
+}
+
+func (f fileWith) ReadText(context.Context, string) (string, error) { return f.text, nil }
+
+func TestLinesAcceptAllLineEndings(t *testing.T) {
+	const text = "a\rb\r\nc\n\rd"
+	if got, err := linesOf(t.Context(), fileWith{text: text}, "-"); got != `["a","b","c","d"]` {
+		t.Errorf("%s, %v", got, err)
+	}
+}
+
+func TestLinesRejectBinaryInput(t *testing.T) {
+	for text, says := range map[string]string{strings.Repeat("\xf6", 10_000): "iconv", "\x1f\x8b\x08\x00": "decompress"} {
+		if _, err := linesOf(t.Context(), fileWith{text: text}, "-"); err == nil || len(err.Error()) > 400 || !strings.Contains(err.Error(), says) {
+			t.Errorf("%.500v", err)
+		}
+	}
+}
