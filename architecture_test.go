@@ -84,7 +84,7 @@ func rules() map[string][]string {
 		"internal/project": {"messages"},
 		// yamlpaste explains invalid compose and workflow files, for the API and flowcli.
 		"internal/yamlpaste": {"messages"},
-		// pydef reads the annotations of a Python function, for the API and flowcli.
+		// pydef is the only parser of signatures and annotations in Go.
 		"internal/pydef": {"messages"},
 		// testports reserves ports for the nodes and servers that tests start.
 		"internal/testports": nil,
@@ -118,10 +118,10 @@ func rules() map[string][]string {
 		r[user] = append(r[user], "internal/broker")
 	}
 	for _, user := range []string{"internal/api", "internal/source", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/storedrepo", "internal/project")
+		r[user] = append(r[user], "internal/storedrepo", "internal/project", "internal/pydef")
 	}
 	for _, user := range []string{"internal/api", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/yamlpaste", "internal/pydef")
+		r[user] = append(r[user], "internal/yamlpaste")
 	}
 	for _, user := range []string{"internal/node", "internal/sink", "sim"} {
 		r[user] = slices.Concat(r[user], []string{"internal/testports"})

@@ -12,13 +12,14 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
+	"github.com/elasticcode/flow/internal/pydef"
 	"github.com/elasticcode/flow/messages"
 )
 
 // function describes a socket's function well enough to convert command-line arguments.
 type function struct {
 	c          *cli
-	parameters []literal.Parameter
+	parameters []pydef.Parameter
 	program    bool // a shell function or a program, which receives words
 }
 
@@ -52,12 +53,12 @@ func (c *cli) functionOf(ctx context.Context, socket string, limit time.Duration
 
 // describe reads the parameters from Python source code, or else from the task's arguments.
 func (f *function) describe(task *messages.Task, arguments []*messages.Object) {
-	f.parameters = literal.Parameters(cmp.Or(task.GetCode(), task.GetSource()))
+	f.parameters = pydef.Parse(cmp.Or(task.GetCode(), task.GetSource())).Parameters
 	if len(f.parameters) > 0 {
 		return
 	}
 	for _, o := range arguments {
-		p := literal.Parameter{Name: o.Name, Annotation: stringAnnotations[o.GetArgument().GetType()]}
+		p := pydef.Parameter{Name: o.Name, Annotation: stringAnnotations[o.GetArgument().GetType()]}
 		switch o.GetArgument().GetKind() {
 		case messages.ArgumentKind_VAR_POSITIONAL:
 			p.Stars = 1
@@ -68,7 +69,7 @@ func (f *function) describe(task *messages.Task, arguments []*messages.Object) {
 		}
 		f.parameters = append(f.parameters, p)
 	}
-	f.program = slices.Equal(f.parameters, []literal.Parameter{{Name: "words", Stars: 1}, {Name: "variables", Stars: 2}})
+	f.program = slices.Equal(f.parameters, []pydef.Parameter{{Name: "words", Stars: 1}, {Name: "variables", Stars: 2}})
 }
 
 // stringAnnotations has the Python annotation for each declared type that is a string.

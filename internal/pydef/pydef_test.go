@@ -3,33 +3,45 @@ package pydef
 import (
 	"fmt"
 	"testing"
-
-	"github.com/elasticcode/flow/messages"
 )
 
-func TestConvertedFindsAnnotationsThatAreNotJSON(t *testing.T) {
+func TestParametersAreParsedFromSource(t *testing.T) {
 	for source, want := range map[string]string{
-		"def f(a: int, b: typing.Optional[list[str]] = DEFAULT) -> None:":               "[] false",
-		"@task(retries=1)\nasync def f(\n  a: dict[str, date] = {1: 2},\n  *b: 'X'\n):": "[a b] false",
-		"  def f(self: Cart, a: Literal['x'], b=lambda x: y) -> list[Order]: pass":      "[] true",
-		"function f(a: Date): Order {":                                                  "[] false",
+		"def f(): pass": "[]",
+		"@cached(x=1)\nasync def f(a, /, b: str = 'x,)', *rest: int, c: 'dict[str, int]' = {1: 2}, **more: bool) -> str:\n    def g(z): pass": "[{a 0 false } {b 0 false str} {rest 1 false int} {c 0 true 'dict[str, int]'} {more 2 true bool}]",
+		"def f[T](\n    a: str,  # one, (two\n    *,\n    b: Callable[[int], str],\n): ...":                                                   "[{a 0 false str} {b 0 true Callable[[int], str]}]",
+		"f = lambda x: x": "[]", "def f(a: str": "[]",
 	} {
-		parameters, result := Converted(&messages.Function{Source: source, Parameters: []*messages.Parameter{{Name: "a"}, {Name: "b"}}})
-		if got := fmt.Sprint(parameters, result); got != want {
-			t.Errorf("%q: got %s, want %s", source, got, want)
+		if got := fmt.Sprint(Parse(source).Parameters); got != want {
+			t.Errorf("%s\nhas %s, want %s", source, got, want)
 		}
 	}
 }
 
-func TestTablesFindsConvertedDataFrames(t *testing.T) {
+func TestReturnAnnotationIsFoundAfterStringsAndComments(t *testing.T) {
 	for source, want := range map[string]string{
-		"@task(convert=True)\ndef f(a: pd.DataFrame, b, *, c: 'DataFrame | None' = None):":    "[a c]",
-		"@task(\n  convert = True,\n)\nasync def f(a: dict[str, pandas.DataFrame]):":          "[a]",
-		"@task(convert=True)\ndef f(a: pl.DataFrame, b: MyDataFrame, c=pd.DataFrame()): pass": "[]",
-		"@task\ndef f(a: pd.DataFrame, convert=True):":                                        "[]",
+		"def f(): return {1: 2}":                   "",
+		"def f(a=':)') -> int: pass":               "int",
+		"def f(\n  a,  # 1) it's first\n) -> int:": "int",
+		"def f[T: (int, str)](a: T) -> list[T]:":   "list[T]",
+		"def f() -> Literal['a:b']:\n  return 'a'": "Literal['a:b']",
 	} {
-		if got := fmt.Sprint(Tables(source)); got != want {
-			t.Errorf("%q: got %s, want %s", source, got, want)
+		if got := Parse(source).Returns; got != want {
+			t.Errorf("%q: got %q, want %q", source, got, want)
+		}
+	}
+}
+
+func TestUnionListsAlternatives(t *testing.T) {
+	for annotation, want := range map[string]string{
+		"typing.Optional[Union[int, a.B]]": "[{int []} {a.B []} {None []}]",
+		"dict[str,int|None] | 'list[A]'":   "[{dict [str int|None]} {'list[A]' []}]",
+		"Literal['a|b',']']":               "[{Literal ['a|b' ']']}]",
+		"Record<string,A|B> | A[]":         "[{Record [string A|B]} {Array [A]}]",
+		"list[int":                         "[{ []}]",
+	} {
+		if got := fmt.Sprint(AnyLanguage.Union(annotation)); got != want {
+			t.Errorf("%s: got %s, want %s", annotation, got, want)
 		}
 	}
 }

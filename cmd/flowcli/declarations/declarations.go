@@ -4,11 +4,11 @@ package declarations
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/elasticcode/flow/internal/pydef"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -126,89 +126,43 @@ func unionOf(types []string) string {
 	return strings.Join(distinct, " | ")
 }
 
-var (
-	pythonDef    = regexp.MustCompile(`(?m)^\s*(?:async\s+)?def\s+[^(]+`)
-	pythonReturn = regexp.MustCompile(`^\s*->([^:]+):`)
-	pythonTypes  = map[string]string{"str": "string", "int": "number", "float": "number", "bool": "boolean", "None": "null"}
-)
+var pythonTypes = map[string]string{"str": "string", "int": "number", "float": "number", "bool": "boolean", "None": "null"}
 
 // result returns a function's return type. It knows only Python's annotations.
 func result(task *messages.Task) string {
-	annotation, source := "", task.GetSource()
-	if task.GetCode() != "" {
-		source = task.GetCode()
-	}
-	if at := pythonDef.FindStringIndex(source); at != nil {
-		if _, after := bracketed(source[at[1]:]); pythonReturn.MatchString(after) {
-			annotation = pythonReturn.FindStringSubmatch(after)[1]
-		}
-	}
+	annotation := pydef.Parse(cmp.Or(task.GetCode(), task.GetSource())).Returns
 	if task.GetKind() != messages.FunctionKind_FUNCTION_GENERATOR {
 		return pythonType(annotation)
 	}
-	inner, _ := bracketed(annotation)
-	return "Generator<" + pythonType(split(inner, ',')[0]) + ", unknown>"
+	return "Generator<" + pythonType(alternatives(annotation)[0].Argument(0)) + ", unknown>"
+}
+
+// alternatives returns at least one type of an annotation, and resolves forward references.
+func alternatives(annotation string) (types []pydef.Type) {
+	for _, t := range pydef.Python.Union(annotation) {
+		if forward, ok := t.Forward(); ok {
+			types = append(types, alternatives(forward)...)
+		} else {
+			types = append(types, t)
+		}
+	}
+	return types
 }
 
 // pythonType converts an annotation to the type of its JSON.
 func pythonType(annotation string) string {
 	var union []string
-	for _, part := range split(strings.Trim(annotation, " \t\r\n'\""), '|') {
-		name, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimSpace(part), "typing."), "[")
-		inner, _ := bracketed(part)
-		arguments := split(inner, ',')
-		switch name {
-		case "Optional":
-			union = append(union, pythonType(inner), "null")
-		case "Union":
-			union = append(union, pythonType(strings.Join(arguments, "|")))
+	for _, t := range alternatives(annotation) {
+		switch t.Name {
 		case "list", "List", "set", "Set", "Sequence":
-			union = append(union, "Array<"+pythonType(inner)+">")
+			union = append(union, "Array<"+pythonType(t.Argument(0))+">")
 		case "dict", "Dict", "Mapping":
-			union = append(union, "Record<string, "+pythonType(arguments[len(arguments)-1])+">")
+			union = append(union, "Record<string, "+pythonType(t.Argument(len(t.Arguments)-1))+">")
 		default:
-			known, ok := pythonTypes[name]
-			if !ok {
-				return "unknown"
-			}
-			union = append(union, known)
+			union = append(union, cmp.Or(pythonTypes[t.Name], "unknown"))
 		}
 	}
 	return unionOf(union)
-}
-
-// bracketed returns the text inside the first pair of brackets, and the text after it.
-func bracketed(text string) (inner, after string) {
-	depth, begin := 0, 0
-	for at, c := range text {
-		switch c {
-		case '(', '[':
-			if depth++; depth == 1 {
-				begin = at + 1
-			}
-		case ')', ']':
-			if depth--; depth == 0 {
-				return text[begin:at], text[at+1:]
-			}
-		}
-	}
-	return "", ""
-}
-
-// split splits text at the separators that are outside brackets.
-func split(text string, separator rune) (parts []string) {
-	depth, begin := 0, 0
-	for at, c := range text {
-		switch {
-		case c == '[':
-			depth++
-		case c == ']':
-			depth--
-		case c == separator && depth == 0:
-			parts, begin = append(parts, text[begin:at]), at+1
-		}
-	}
-	return append(parts, text[begin:])
 }
 
 // key returns a name as the key of a member. A bare new would declare a constructor.

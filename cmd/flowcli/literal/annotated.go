@@ -2,7 +2,10 @@ package literal
 
 import (
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/elasticcode/flow/internal/pydef"
 )
 
 var (
@@ -34,43 +37,26 @@ func Annotated(annotation, word string) (string, error) {
 // alternatives returns the types that an annotation allows, without module names. None comes first,
 // because the word None is rarely meant as a string.
 func alternatives(annotation string) (kinds []string) {
-	annotation = strings.TrimSpace(annotation)
-	if inner := strings.Trim(annotation, `"'`); len(inner) == len(annotation)-2 {
-		annotation = inner
-	}
-	if parts := splitOutside(annotation, '|'); len(parts) > 1 {
-		return union(parts)
-	}
-	name, inside, found := strings.Cut(annotation, "[")
-	name = name[strings.LastIndex(name, ".")+1:]
-	parts := splitOutside(strings.TrimSuffix(inside, "]"), ',')
-	switch {
-	case !found:
-		return []string{name}
-	case name == "Optional":
-		return union(append(parts, "None"))
-	case name == "Union":
-		return union(parts)
-	case name == "Annotated":
-		return alternatives(parts[0])
-	case name == "Literal":
-		for _, part := range parts {
-			kinds = append(kinds, "="+strings.TrimSpace(part))
-		}
-		return kinds
-	}
-	return []string{name}
-}
-
-func union(parts []string) (kinds []string) {
-	for _, part := range parts {
-		for _, kind := range alternatives(part) {
-			if kind == "None" {
-				kinds = append([]string{kind}, kinds...)
-			} else {
-				kinds = append(kinds, kind)
+	for _, t := range pydef.Python.Union(annotation) {
+		forward, quoted := t.Forward()
+		t.Name = t.Name[strings.LastIndex(t.Name, ".")+1:]
+		switch {
+		case quoted:
+			kinds = append(kinds, alternatives(forward)...)
+		case t.Members() != nil: // typing was imported under another name
+			kinds = append(kinds, alternatives(strings.Join(t.Members(), "|"))...)
+		case t.Name == "Annotated":
+			kinds = append(kinds, alternatives(t.Argument(0))...)
+		case t.Name == "Literal":
+			for _, value := range t.Arguments {
+				kinds = append(kinds, "="+strings.TrimSpace(value))
 			}
+		default:
+			kinds = append(kinds, t.Name)
 		}
+	}
+	if at := slices.Index(kinds, "None"); at > 0 {
+		return slices.Concat([]string{"None"}, kinds[:at], kinds[at+1:])
 	}
 	return kinds
 }

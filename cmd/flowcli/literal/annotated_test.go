@@ -1,9 +1,6 @@
 package literal
 
-import (
-	"fmt"
-	"testing"
-)
+import "testing"
 
 func TestWordsFollowTheAnnotation(t *testing.T) {
 	for _, c := range []struct{ annotation, word, want string }{
@@ -20,19 +17,6 @@ func TestWordsFollowTheAnnotation(t *testing.T) {
 	} {
 		if got, err := Annotated(c.annotation, c.word); got != c.want || err != nil {
 			t.Errorf("%s for %s becomes %s, %v; want %s", c.word, c.annotation, got, err, c.want)
-		}
-	}
-}
-
-func TestParametersAreParsedFromSource(t *testing.T) {
-	for source, want := range map[string]string{
-		"def f(): pass": "[]",
-		"@cached(x=1)\nasync def f(a, /, b: str = 'x,)', *rest: int, c: 'dict[str, int]' = {1: 2}, **more: bool) -> str:\n    def g(z): pass": "[{a 0 false } {b 0 false str} {rest 1 false int} {c 0 true 'dict[str, int]'} {more 2 true bool}]",
-		"def f[T](\n    a: str,  # one, (two\n    *,\n    b: Callable[[int], str],\n): ...":                                                   "[{a 0 false str} {b 0 true Callable[[int], str]}]",
-		"f = lambda x: x": "[]", "def f(a: str": "[]",
-	} {
-		if got := fmt.Sprint(Parameters(source)); got != want {
-			t.Errorf("%s\nhas %s, want %s", source, got, want)
 		}
 	}
 }

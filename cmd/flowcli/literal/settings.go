@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"regexp"
 	"strings"
+
+	"github.com/elasticcode/flow/internal/pydef"
 )
 
 // Setting is one argument of a function's @task decorator, with its value in flag syntax.
@@ -20,12 +22,12 @@ var (
 // Settings returns the keyword arguments of the @task(…) decorator on the first function in Python source
 // code.
 func Settings(source string) (all []Setting) {
-	def, at := definition.FindStringIndex(source), decorator.FindStringIndex(source)
-	if def == nil || at == nil || at[0] > def[0] {
+	at := decorator.FindStringIndex(pydef.Parse(source).Decorators)
+	if at == nil {
 		return nil
 	}
-	inside, _ := cutBracket(source[at[1]-1:])
-	for _, text := range splitOutside(inside, ',') {
+	inside, _ := pydef.CutBracket(source[at[1]-1:])
+	for _, text := range pydef.Python.Split(inside, ',') {
 		name, value, found := strings.Cut(text, "=")
 		if name = strings.TrimSpace(name); !found || !dottedOne.MatchString(name) {
 			continue
@@ -46,7 +48,7 @@ func flagWord(text string) (word string, read bool) {
 	}
 	if list, ok := inBrackets(text); ok {
 		var words []string
-		for _, one := range splitOutside(list, ',') {
+		for _, one := range pydef.Python.Split(list, ',') {
 			if one = strings.TrimSpace(one); one == "" {
 				continue
 			}
@@ -76,6 +78,6 @@ func inBrackets(text string) (inside string, ok bool) {
 	if !strings.HasPrefix(text, "[") && !strings.HasPrefix(text, "(") {
 		return "", false
 	}
-	inside, rest := cutBracket(text)
+	inside, rest := pydef.CutBracket(text)
 	return inside, strings.TrimSpace(rest) == ""
 }

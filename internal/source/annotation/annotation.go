@@ -4,6 +4,8 @@ package annotation
 import (
 	"slices"
 	"strings"
+
+	"github.com/elasticcode/flow/internal/pydef"
 )
 
 // jsonTypes are JSON Schema's names for the types of Python, TypeScript and JSDoc.
@@ -25,54 +27,37 @@ func Type(annotation, preset string) string {
 	if len(annotation) > maxAnnotation {
 		return ""
 	}
-	types := unionOf(annotation, '|')
+	types := typesOf(annotation)
 	if types != nil && jsonTypes[preset] == "null" && !slices.Contains(types, "null") {
 		types = append(types, "null")
 	}
 	return strings.Join(types, " ")
 }
 
-// unionOf parses types that are separated outside brackets. It returns nil if any is unknown.
-func unionOf(text string, separator rune) (types []string) {
-	depth, begin := 0, 0
-	for at, c := range text + string(separator) {
-		switch {
-		case strings.ContainsRune("[<({", c):
-			depth++
-		case strings.ContainsRune("]>)}", c):
-			depth--
-		case c == separator && depth == 0:
-			some := typesOf(strings.TrimSpace(text[begin:at]))
-			if some == nil {
+// typesOf returns the JSON types of an annotation's alternatives, or nil if any is unknown.
+func typesOf(annotation string) (types []string) {
+	for _, t := range pydef.AnyLanguage.Operands(annotation) {
+		if members := t.Members(); members != nil {
+			some := typesOf(strings.Join(members, "|"))
+			// Union[A, B | C] has no type, so endpoints accept any value for it. A type would break their callers.
+			if some == nil || t.Name == "Union" && slices.ContainsFunc(members, hasOperator) {
 				return nil
 			}
-			types, begin = append(types, some...), at+1
+			types = append(types, some...)
+			continue
 		}
-	}
-	if depth != 0 {
-		return nil
+		name := jsonTypes[t.Name]
+		if name == "" {
+			return nil
+		}
+		if name == "array" && len(t.Arguments) == 1 {
+			if elements := typesOf(t.Arguments[0]); len(elements) == 1 {
+				name = elements[0] + "[]"
+			}
+		}
+		types = append(types, name)
 	}
 	return types
 }
 
-func typesOf(text string) []string {
-	name, inner := text, ""
-	if element, ok := strings.CutSuffix(text, "[]"); ok {
-		name, inner = "Array", element
-	} else if at := strings.IndexAny(text, "[<"); at > 0 && at < len(text)-1 {
-		name, inner = text[:at], text[at+1:len(text)-1]
-	}
-	switch name = strings.TrimPrefix(name, "typing."); {
-	case name == "Optional":
-		return unionOf(inner+"|None", '|')
-	case name == "Union":
-		return unionOf(inner, ',')
-	case jsonTypes[name] == "":
-		return nil
-	case jsonTypes[name] == "array":
-		if elements := unionOf(inner, '|'); len(elements) == 1 {
-			return []string{elements[0] + "[]"}
-		}
-	}
-	return []string{jsonTypes[name]}
-}
+func hasOperator(annotation string) bool { return len(pydef.AnyLanguage.Operands(annotation)) > 1 }

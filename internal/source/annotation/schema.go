@@ -3,9 +3,9 @@ package annotation
 import (
 	"encoding/json"
 	"regexp"
-	"slices"
 	"strings"
 
+	"github.com/elasticcode/flow/internal/pydef"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -84,8 +84,6 @@ var (
 	keywords = map[string]string{"True": "true", "False": "false", "None": "null", "undefined": "null"}
 	// A string with an escape sequence is not read, because the languages differ in their meaning.
 	plainString = regexp.MustCompile(`^(?:'[^'\\]*'|"[^"\\]*")$`)
-	unionToken  = regexp.MustCompile(`'[^']*'|"[^"]*"|[^\s,|\[\]]+`)
-	unionWords  = []string{"Literal", "Optional", "Union"}
 )
 
 // literal converts a simple value in Python or JavaScript to JSON. It returns nil for any other text.
@@ -108,19 +106,14 @@ func enumOf(annotation string) (values []json.RawMessage) {
 	if len(annotation) > maxAnnotation || strings.Contains(annotation, "[]") {
 		return nil
 	}
-	tokens := unionToken.FindAllString(annotation, -1)
-	for i, token := range tokens {
-		tokens[i] = strings.TrimPrefix(token, "typing.")
-	}
+	tokens, hasLiteral := choicesOf(annotation)
 	// Outside Literal, a string in Python's brackets is the name of a type.
-	if !slices.Contains(tokens, "Literal") && strings.ContainsAny(annotation, "[,") {
+	if !hasLiteral && strings.ContainsAny(annotation, "[,") {
 		return nil
 	}
 	null := false
 	for _, token := range tokens {
 		switch value := literal(token); {
-		case slices.Contains(unionWords, token):
-			null = null || token == "Optional"
 		case value == nil || value[0] == '{':
 			return nil
 		case string(value) == "null":
@@ -129,13 +122,26 @@ func enumOf(annotation string) (values []json.RawMessage) {
 			values = append(values, value)
 		}
 	}
-	if !slices.Contains(tokens, "Literal") && len(values) < 2 { // one string can be a forward reference
+	if !hasLiteral && len(values) < 2 { // one string can be a forward reference
 		return nil
 	}
 	if null {
 		values = append(values, json.RawMessage("null"))
 	}
 	return values
+}
+
+// choicesOf returns the text of an annotation's alternatives, with each Literal replaced by its values.
+func choicesOf(annotation string) (choices []string, hasLiteral bool) {
+	for _, t := range pydef.AnyLanguage.Union(annotation) {
+		if t.Name == "Literal" {
+			values, _ := choicesOf(strings.Join(t.Arguments, "|"))
+			choices, hasLiteral = append(choices, values...), true
+		} else if t.Name != "" { // a list can end with a comma, and a union in TypeScript can start with |
+			choices = append(choices, t.Name)
+		}
+	}
+	return choices, hasLiteral
 }
 
 // The first line of a parameter's description, in the styles of Sphinx, JSDoc and Google.
