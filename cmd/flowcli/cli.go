@@ -44,6 +44,7 @@ type cli struct {
 	scheme  string   // of the nodes' addresses, as https://; empty: they have none
 
 	interrupted <-chan struct{} // closed when the user cancels the command
+	completing  bool            // a shell has asked for completions
 
 	telling sync.Mutex // one note at a time goes to stderr
 }

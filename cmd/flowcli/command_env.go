@@ -99,6 +99,10 @@ func (e commandEnv) Confirm(cmd *cobra.Command, yes bool, warning string) error 
 
 func (e commandEnv) ParseValue(typed string) (string, error) { return e.c.value(typed) }
 
+func (e commandEnv) CompleteFlag(cmd *cobra.Command, flag string, complete cobra.CompletionFunc) {
+	e.c.register(cmd, flag, complete)
+}
+
 func (e commandEnv) CompleteNames(kind messages.Kind) cobra.CompletionFunc {
 	return e.c.completeNames(kind)
 }

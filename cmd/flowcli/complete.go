@@ -122,6 +122,9 @@ func (c *cli) latestCalls(ctx context.Context, begun string, unfinished bool) (i
 // completeFields offers values for the flags of a command: names for those
 // that name an object, words for those that take one of a few.
 func (c *cli) completeFields(cmd *cobra.Command) {
+	if !c.completing {
+		return
+	}
 	for flag, kind := range map[string]messages.Kind{
 		"socket": messages.Kind_KIND_SOCKET, "processor": messages.Kind_KIND_PROCESSOR,
 		"source": messages.Kind_KIND_SOCKET, "target": messages.Kind_KIND_SOCKET,
@@ -144,6 +147,9 @@ func (c *cli) completeFields(cmd *cobra.Command) {
 	}
 }
 
+// register sets the completion of a flag. Other runs skip that, because cobra never frees what is registered.
 func (c *cli) register(cmd *cobra.Command, flag string, complete completer) {
-	command.CompleteFlag(cmd, flag, complete)
+	if c.completing {
+		_ = cmd.RegisterFlagCompletionFunc(flag, complete) // registered already: the same again
+	}
 }

@@ -5,6 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/elasticcode/flow/cmd/flowcli/argv"
 )
 
 // decimalValue is an integer flag that reads 010 as ten. pflag would read it as octal.
@@ -25,6 +27,8 @@ func readDecimal(cmd *cobra.Command) {
 		}
 	})
 	for _, child := range cmd.Commands() {
-		readDecimal(child)
+		if !argv.IsAlias(child) { // an alias has no flags
+			readDecimal(child)
+		}
 	}
 }

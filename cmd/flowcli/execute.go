@@ -23,6 +23,7 @@ func run(ctx context.Context, args []string, w world) int {
 	c := newCLI(w)
 	c.interrupted = ctx.Done()
 	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
+		c.completing = true
 		c.startupWait = 0 // completion must not block the shell
 	}
 	root := newRoot(c)

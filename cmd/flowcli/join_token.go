@@ -36,7 +36,7 @@ scheduler's processors. When the token is deleted or expires, its nodes are disc
 	flags.Var(life, "for", "lifetime of the token, such as 30d (by default, the token never expires)")
 	maxNodes := flags.Uint32("max-nodes", 0, "allow at most this many nodes to use the token at the same time (by default, only the network's limit of 1,000 applies)")
 	file := flags.String("from-file", "", "read the token from this file instead of generating one; the token must be random text of at least 32 characters")
-	_ = cmd.RegisterFlagCompletionFunc("scheduler", c.completeNames(messages.Kind_KIND_SCHEDULER)) // the flag exists
+	c.register(cmd, "scheduler", c.completeNames(messages.Kind_KIND_SCHEDULER))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		object, err := newObject(cmd, args, t)
 		if err != nil {

@@ -13,6 +13,9 @@ import (
 )
 
 func main() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(200) // most commands then exit before the first collection
+	}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		messages.Version = messages.Built(info.Main.Version)
 	}

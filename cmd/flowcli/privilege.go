@@ -36,7 +36,7 @@ func newPrivilege(c *cli, verb string) *cobra.Command {
 	}
 	holders := []messages.Kind{messages.Kind_KIND_USER, messages.Kind_KIND_ROLE, messages.Kind_KIND_PROCESSOR}
 	for _, kind := range holders {
-		_ = cmd.RegisterFlagCompletionFunc(kind.Word(), c.completeNames(kind)) // the flag exists
+		c.register(cmd, kind.Word(), c.completeNames(kind))
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		permission, err := named(cmd, args)

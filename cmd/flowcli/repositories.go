@@ -34,7 +34,7 @@ flowcli add repository 'git@git.example:team/*' --secret deploy-key --host-key "
 	cmd.Flags().BoolVar(&r.Deny, "deny", false, "deny matching repositories, even if another pattern allows them")
 	cmd.Flags().StringVar(&r.Secret, "secret", "", "name of the secret that contains the git credentials: a token or NAME:TOKEN for https, or a private key for ssh")
 	cmd.Flags().StringVar(&r.HostKey, "host-key", "", "public keys of the git server, as printed by ssh-keyscan; used when --secret is an SSH private key")
-	_ = cmd.RegisterFlagCompletionFunc("secret", c.completeNames(messages.Kind_KIND_SECRET)) // the flag exists
+	c.register(cmd, "secret", c.completeNames(messages.Kind_KIND_SECRET))
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if r.Pattern, err = patternOf(args[0]); err != nil {
 			return err

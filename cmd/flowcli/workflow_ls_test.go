@@ -38,9 +38,12 @@ func TestWorkflowListsAreNotCutSilently(t *testing.T) {
 		{"--rows 3 -o jsonl", 3, true},
 	} {
 		r := s.run(strings.Fields("workflow ls " + test.flags)...)
-		rows := 0
+		rows, printed := 0, map[string]bool{}
+		for word := range strings.FieldsFuncSeq(r.out, func(c rune) bool { return strings.ContainsRune(" \n\",|", c) }) {
+			printed[word] = true
+		}
 		for _, call := range f.calls {
-			if strings.Contains(r.out, call.Id) {
+			if printed[call.Id] {
 				rows++
 			}
 		}

@@ -38,7 +38,8 @@ func Find(from *cobra.Command, words ...string) *cobra.Command {
 		return from
 	}
 	for _, c := range from.Commands() {
-		if c.Name() != words[0] && !c.HasAlias(words[0]) {
+		// Testing the prefix first is much faster than Name, and each start makes thousands of searches.
+		if named := strings.HasPrefix(c.Use, words[0]) && c.Name() == words[0]; !named && !c.HasAlias(words[0]) {
 			continue
 		}
 		if IsAlias(c) {

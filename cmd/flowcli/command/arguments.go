@@ -56,8 +56,3 @@ func Group(use, short, long string, children ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(children...)
 	return cmd
 }
-
-// CompleteFlag sets the shell completion of a flag, unless it already has one.
-func CompleteFlag(cmd *cobra.Command, flag string, complete cobra.CompletionFunc) {
-	_ = cmd.RegisterFlagCompletionFunc(flag, complete)
-}

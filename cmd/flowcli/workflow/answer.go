@@ -10,7 +10,6 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/cmd/flowcli/callinfo"
-	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
 	"github.com/elasticcode/flow/messages"
 )
@@ -86,7 +85,7 @@ flowcli workflow answer -s orders.fulfil --tag sku=tea recalled "batch 12"`,
 func defineAnswerTarget(env Env, cmd *cobra.Command) func(typed string, request *messages.AnswerRequest) (id string, err error) {
 	socket := cmd.Flags().String("socket", "", "look up the call on this socket by its idempotency key; pass the key instead of a call ID")
 	argv.Short(cmd.Flags(), "socket", "s")
-	command.CompleteFlag(cmd, "socket", env.CompleteNames(messages.Kind_KIND_SOCKET))
+	env.CompleteFlag(cmd, "socket", env.CompleteNames(messages.Kind_KIND_SOCKET))
 	answerID := cmd.Flags().String("answer-id", "", "idempotency key of the answer; if you send several answers with the same key, only the first is used")
 	return func(typed string, request *messages.AnswerRequest) (string, error) {
 		request.AnswerId = *answerID

@@ -33,6 +33,7 @@ type Arguments interface {
 	RunFlags(cmd *cobra.Command) (send func(context.Context, *messages.RunRequest) error)
 	TimeoutFlag(cmd *cobra.Command, usage string) *time.Duration
 	TagFlag(cmd *cobra.Command, usage string) *[]string
+	CompleteFlag(cmd *cobra.Command, flag string, complete cobra.CompletionFunc)
 	CompleteNames(kind messages.Kind) cobra.CompletionFunc
 	// ParseValue converts JSON, a Python literal or text to JSON.
 	ParseValue(typed string) (string, error)

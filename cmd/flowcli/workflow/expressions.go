@@ -37,8 +37,8 @@ flowcli workflow eval --template 'Order {{ item.id }}' --run last --path 1.0`,
 	path := cmd.Flags().String("path", "", "with --run, take the variables \"prev\" and \"item\" from the workflow step at this path, such as 1.0")
 	template := cmd.Flags().Bool("template", false, "treat EXPRESSION as a text template, and replace each {{ EXPR }} in it with its value")
 	data := defineData(cmd, "value of the variables \"input\" and \"prev\" in the expression, as JSON, a Python literal or text; use '-' to read it from stdin")
-	command.CompleteFlag(cmd, "run", cobra.NoFileCompletions)
-	command.CompleteFlag(cmd, "path", cobra.NoFileCompletions)
+	env.CompleteFlag(cmd, "run", cobra.NoFileCompletions)
+	env.CompleteFlag(cmd, "path", cobra.NoFileCompletions)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		request := &messages.EvaluateRequest{Path: *path, ListVariables: len(args) == 0 || args[0] == ""}
 		switch {

@@ -40,7 +40,7 @@ flowcli workflow show last --path 1.4711
 flowcli workflow show nightly > nightly.yaml`,
 	}
 	path := cmd.Flags().String("path", "", "show only the workflow part with this path, such as 1.4711; to see the paths of all parts, run the command without --path")
-	command.CompleteFlag(cmd, "path", cobra.NoFileCompletions)
+	env.CompleteFlag(cmd, "path", cobra.NoFileCompletions)
 	env.TakesCall(cmd, func(cmd *cobra.Command, id string) error { return showPart(cmd.Context(), env, id, *path) })
 	cmd.Args = command.OneAnd("to select a part of the workflow, use --path %s")
 	byID := cmd.RunE
