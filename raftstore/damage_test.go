@@ -3,6 +3,7 @@ package raftstore_test
 import (
 	"bytes"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -29,20 +30,22 @@ func TestDamagedFramingIsReportedAsLostState(t *testing.T) {
 			a.must("put k first entry")
 			a.must("put k last entry")
 			a.stop()
-			intact, state := t.TempDir(), a.kv
-			if err := os.CopyFS(intact, os.DirFS(a.path(""))); err != nil {
-				t.Fatal(err)
-			}
+			intact, state := readFiles(t, a.path("")), a.kv
 			step, detected := 1, 0
 			if testing.Short() {
 				step = 5
 			}
 			for offset := -70; offset < 70; offset += step {
-				if err := errors.Join(os.RemoveAll(a.path("")), os.CopyFS(a.path(""), os.DirFS(intact))); err != nil {
+				if err := os.RemoveAll(a.path("")); err != nil {
 					t.Fatal(err)
 				}
 				a.kv = state.Crash(0)
-				damageNear(t, a.path(c.file), c.near, offset)
+				for path, f := range intact {
+					if match, _ := filepath.Match(a.path(c.file), path); match {
+						f = f.damagedNear(c.near, offset)
+					}
+					f.write(t, path)
+				}
 				if err := a.try(true); errors.Is(err, raftstore.ErrLostState) {
 					detected++
 				} else if err != nil {
@@ -57,22 +60,43 @@ func TestDamagedFramingIsReportedAsLostState(t *testing.T) {
 	}
 }
 
-// damageNear changes the byte at an offset from each occurrence of text in the file that matches pattern.
-func damageNear(t *testing.T, pattern, text string, offset int) {
+// A sparseFile is a file's size and its data without the trailing zeros, which fill most of a segment.
+type sparseFile struct {
+	data []byte
+	size int
+}
+
+// readFiles returns the files below a directory by path.
+func readFiles(t *testing.T, dir string) map[string]sparseFile {
 	t.Helper()
-	paths, err := filepath.Glob(pattern)
-	if err != nil || len(paths) != 1 {
-		t.Fatalf("%s matches %v: %v", pattern, paths, err)
-	}
-	data, err := os.ReadFile(paths[0])
+	files := map[string]sparseFile{}
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		files[path] = sparseFile{bytes.TrimRight(data, "\x00"), len(data)}
+		return err
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	damaged := bytes.Clone(data)
-	for at := bytes.LastIndex(data, []byte(text)); at >= 0; at = bytes.LastIndex(data[:at], []byte(text)) {
-		damaged[at+offset] ^= 0x41
-	}
-	if err := os.WriteFile(paths[0], damaged, 0o600); err != nil {
+	return files
+}
+
+func (f sparseFile) write(t *testing.T, path string) {
+	t.Helper()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, f.data, 0o600), os.Truncate(path, int64(f.size))); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// damagedNear returns a copy in which the byte at an offset from each occurrence of text is changed.
+func (f sparseFile) damagedNear(text string, offset int) sparseFile {
+	damaged := make([]byte, len(f.data)+max(offset, 0))
+	copy(damaged, f.data)
+	for at := bytes.LastIndex(f.data, []byte(text)); at >= 0; at = bytes.LastIndex(f.data[:at], []byte(text)) {
+		damaged[at+offset] ^= 0x41
+	}
+	return sparseFile{damaged, f.size}
 }

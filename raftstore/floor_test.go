@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/elasticcode/flow/raftstore"
+	"github.com/elasticcode/flow/raftstore/wallog"
 )
 
 // restartAlone crashes all nodes, and starts only one, which therefore cannot learn what is committed.
@@ -51,7 +52,7 @@ func TestReplicaKeepsWhatItAppliedWithoutAQuorum(t *testing.T) {
 
 func TestKeepAppliedCoversEarlierEntries(t *testing.T) {
 	const entries = raftstore.MaxEvents + 1
-	_, nodes := trio(t, nil)
+	_, nodes := trio(t, func(n *node) { n.parts.Logs = wallog.Logs{} }) // its appends are cheaper
 	for range entries {
 		nodes[0].must("add x 1")
 	}

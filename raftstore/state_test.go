@@ -72,12 +72,22 @@ func same(t *testing.T, rng *rand.Rand, got, want kv.View) {
 	if rng.IntN(3) == 0 {
 		to = nil
 	}
-	if a, b := listed(got.Scan(from, to)), listed(want.Scan(from, to)); !slices.Equal(a, b) {
+	if a, b := joined(got.Scan(from, to)), joined(want.Scan(from, to)); a != b {
 		t.Errorf("[%s, %s) is %v, want %v", from, to, a, b)
 	}
-	if a, b := listed(got.ScanBack(from, to)), listed(want.ScanBack(from, to)); !slices.Equal(a, b) {
+	if a, b := joined(got.ScanBack(from, to)), joined(want.ScanBack(from, to)); a != b {
 		t.Errorf("back from %s to %s is %v, want %v", to, from, a, b)
 	}
+}
+
+// joined is like listed, but does not allocate for each pair.
+func joined(seq func(func(k, v []byte) bool)) string {
+	out := make([]byte, 0, 512)
+	for k, v := range seq {
+		out = append(append(out, k...), '=')
+		out = append(append(out, v...), ' ')
+	}
+	return string(out)
 }
 
 func listed(seq func(func(k, v []byte) bool)) (out []string) {
@@ -89,7 +99,7 @@ func listed(seq func(func(k, v []byte) bool)) (out []string) {
 
 // readAlong opens views while entries are applied, holds some of them for long,
 // and compares what they give with the past.
-func readAlong(t *testing.T, seed uint64, s *state, h *history, stop chan struct{}) {
+func readAlong(t *testing.T, seed uint64, s *state, h *history, entries chan struct{}) {
 	rng := rand.New(rand.NewPCG(seed, 7))
 	var held []*view
 	defer func() {
@@ -97,12 +107,7 @@ func readAlong(t *testing.T, seed uint64, s *state, h *history, stop chan struct
 			v.close()
 		}
 	}()
-	for {
-		select {
-		case <-stop:
-			return
-		default:
-		}
+	for range entries {
 		if v := s.view(); v != nil {
 			held = append(held, v)
 		}
@@ -154,12 +159,13 @@ func runState(t *testing.T, rng *rand.Rand, store *Memory, h *history, limit int
 	if err := s.enter(at); err != nil {
 		t.Fatal(err)
 	}
-	stop := make(chan struct{})
+	entries := make(chan struct{}) // each entry runs concurrently with one round of a reader
 	var readers sync.WaitGroup
 	for i := range uint64(2) {
-		readers.Go(func() { readAlong(t, i, s, h, stop) })
+		readers.Go(func() { readAlong(t, i, s, h, entries) })
 	}
 	for range 100 + rng.IntN(200) {
+		entries <- struct{}{}
 		randomEntry(t, rng, s, now, h)
 		if s.full() || rng.IntN(50) == 0 {
 			s.turn()
@@ -177,10 +183,11 @@ func runState(t *testing.T, rng *rand.Rand, store *Memory, h *history, limit int
 		}
 	}
 	clean := rng.IntN(3) == 0
+	entries <- struct{}{} // and so does close
 	if err := s.close(clean); err != nil {
 		t.Error(err)
 	}
-	close(stop)
+	close(entries)
 	readers.Wait()
 	if clean {
 		if err := store.Flush(); err != nil {

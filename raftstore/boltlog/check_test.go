@@ -1,6 +1,7 @@
 package boltlog
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -39,15 +40,17 @@ func TestDamageIsAnErrorAndNoPanic(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	seen := 0
+	used := len(bytes.TrimRight(whole, "\x00"))
 	for try := range 100 {
-		b := append([]byte(nil), whole...)
-		page := random.IntN(len(b) / os.Getpagesize())
+		page := random.IntN(len(whole) / os.Getpagesize())
 		at := page*os.Getpagesize() + random.IntN(64) // the header and the first elements
-		b[at] ^= byte(1 + random.IntN(255))
+		flip := byte(1 + random.IntN(255))
+		whole[at] ^= flip
 		path := filepath.Join(dir, fmt.Sprint(try)) // one that bbolt gave up on may still be locked
-		if err := os.WriteFile(path, b, 0o600); err != nil {
+		if err := errors.Join(os.WriteFile(path, whole[:max(used, at+1)], 0o600), os.Truncate(path, int64(len(whole)))); err != nil {
 			t.Fatal(err)
 		}
+		whole[at] ^= flip
 		s, err := open(path, false) // must not panic
 		if err == nil {
 			err = s.Close()

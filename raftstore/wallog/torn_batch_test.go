@@ -53,8 +53,11 @@ type sealing struct {
 // ends inside the index.
 const batch = 30
 
+// padding starts the data of each entry, and the entry's index follows it.
+var padding = bytes.Repeat([]byte{3}, 2000)
+
 func numbered(i uint64) *raft.Log {
-	return &raft.Log{Index: i, Term: 1, Data: fmt.Appendf(bytes.Repeat([]byte{3}, 2000), "%d", i)}
+	return &raft.Log{Index: i, Term: 1, Data: fmt.Appendf(nil, "%s%d", padding, i)}
 }
 
 // extend appends a batch of entries.
@@ -105,8 +108,13 @@ func aboutToSeal(t *testing.T) *sealing {
 func (s *sealing) left(t *testing.T, wrote func(to, data []byte) []byte) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
-	file := append(bytes.Clone(s.before[:s.next.at]), wrote(bytes.Clone(s.before[s.next.at:]), s.next.data)...)
-	if err := errors.Join(os.WriteFile(filepath.Join(dir, s.name), file, 0o600), os.WriteFile(filepath.Join(dir, metadb.FileName), s.list, 0o600)); err != nil {
+	file, err := os.Create(filepath.Join(dir, s.name))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, headErr := file.Write(s.before[:s.next.at])
+	_, tailErr := file.Write(wrote(bytes.Clone(s.before[s.next.at:]), s.next.data))
+	if err := errors.Join(headErr, tailErr, file.Close(), os.WriteFile(filepath.Join(dir, metadb.FileName), s.list, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -168,7 +176,7 @@ func checkAppendable(t *testing.T, dir string, acked uint64) {
 		acked = extend(t, w, last+1, 3)
 		for i := from; i <= acked; i++ {
 			var l raft.Log
-			if err := w.GetLog(i, &l); err != nil || !bytes.Equal(l.Data, numbered(i).Data) {
+			if err := w.GetLog(i, &l); err != nil || !bytes.HasPrefix(l.Data, padding) || string(l.Data[len(padding):]) != fmt.Sprint(i) {
 				t.Fatalf("entry %d of %d is not what it was: %v", i, acked, err)
 			}
 		}
