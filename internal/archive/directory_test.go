@@ -66,3 +66,24 @@ func TestLatestPrefersTheCopyOfABackupThatHasTheLongestLog(t *testing.T) {
 		}
 	}
 }
+
+// Skipping such a file would silently restore an older backup.
+func TestLatestReportsWhatItCannotOpen(t *testing.T) {
+	dir := directoryWith(t, map[string][]byte{"old" + Suffix: backupAt(t, 1)})
+	missing := filepath.Join(dir, "missing")
+	if err := os.Symlink(missing, filepath.Join(dir, "new"+Suffix)); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{dir, missing} {
+		if got, err := Latest(dir, time.Time{}); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("%s: got %q, %v", dir, got, err)
+		}
+	}
+}
+
+func TestLatestIgnoresTheOrderOfNames(t *testing.T) {
+	dir := directoryWith(t, map[string][]byte{"a" + Suffix: backupAt(t, 2), "b" + Suffix: backupAt(t, 1)})
+	if got, err := Latest(dir, time.Time{}); err != nil || filepath.Base(got) != "a"+Suffix {
+		t.Errorf("got %s, %v", got, err)
+	}
+}

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"encoding/binary"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -49,6 +50,7 @@ type history struct {
 	copy *kv.Map
 	log  []step // entries since the snapshot
 	at   int    // how many of those were applied to the snapshot
+	done bool   // Next has reported the end of the log
 }
 
 func (h *history) record(s step) {
@@ -61,7 +63,10 @@ func (h *history) record(s step) {
 func (h *history) View(read func(kv.View) error) error { return read(h.copy) }
 
 func (h *history) Next() (bool, error) {
-	if h.at == len(h.log) {
+	if h.done {
+		return false, errors.New("the log was read after its end")
+	}
+	if h.done = h.at == len(h.log); h.done {
 		return false, nil
 	}
 	h.log[h.at].take(h.copy)

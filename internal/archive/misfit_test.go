@@ -34,3 +34,24 @@ func TestFitFailsIfANeededEntryIsUnreadable(t *testing.T) {
 		t.Errorf("got %v, %v", left, err)
 	}
 }
+
+// unreadableState is a group whose state cannot be read.
+type unreadableState struct{ *history }
+
+func (unreadableState) View(func(kv.View) error) error { return ErrDamaged }
+
+func TestFitFailsIfAStateIsUnreadable(t *testing.T) {
+	if left, err := Fit([]Group{unreadableState{}}); !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, %v", left, err)
+	}
+}
+
+func TestFitAppliesOnlyTheEntriesThatItNeeds(t *testing.T) {
+	sender, receiver := &history{copy: kv.NewMap(), log: []step{{send: 1}, {send: 1}}}, &history{copy: kv.NewMap()}
+	if _, err := outbox.Accept(receiver.copy, 0, 1); err != nil {
+		t.Fatal(err)
+	}
+	if left, err := Fit([]Group{sender, receiver}); err != nil || len(left) > 0 || sender.at != 1 {
+		t.Errorf("applied %d entries, want 1: %v, %v", sender.at, left, err)
+	}
+}
