@@ -147,12 +147,16 @@ func (s *Store) prepareDir(r Replica) (dir string, made bool, err error) {
 
 // finishDir records that a replica's log has been made.
 func (s *Store) finishDir(dir string) error {
-	f, err := os.Create(filepath.Join(dir, "kind"))
+	// A crash or a full disk must not leave an empty file, which would look like another format.
+	f, err := os.Create(filepath.Join(dir, "kind.tmp"))
 	if err != nil {
 		return err
 	}
 	_, err = f.WriteString(s.parts.Logs.Kind() + "\n")
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	if err := os.Rename(f.Name(), filepath.Join(dir, "kind")); err != nil {
 		return err
 	}
 	return errors.Join(syncDir(dir), syncDir(s.groupsDir()), syncDir(s.config.Dir))
