@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -105,10 +106,16 @@ func opened(closed map[string]string) map[string]string {
 
 // hold sends a request as every caller in every protocol, and compares the outcomes with a row. A
 // denied request must change nothing.
+//
+// The race detector makes requests ten times as slow, and needs each code path rather than each
+// combination. With it, the callers take turns with the protocols.
 func (s *guarded) hold(want map[string]string, forms []string, ask func(form, token string) string) {
 	rewind := s.Remember()
-	for _, who := range callers {
-		for _, form := range forms {
+	for i, who := range callers {
+		for j, form := range forms {
+			if raceDetector && j != i%len(forms) {
+				continue
+			}
 			before := s.proposals()
 			got := ask(form, who.token)
 			// For a user's own call, the error names the token's limit instead of hiding the call.
@@ -126,9 +133,13 @@ func (s *guarded) hold(want map[string]string, forms []string, ask func(form, to
 	}
 }
 
-// inBoth checks a line on a closed and on an open network.
+// inBoth checks a line on a closed and on an open network. With the race detector, it leaves out
+// the open network if that only repeats the admin's outcome.
 func (r row) inBoth(t *testing.T, check func(s *guarded, want map[string]string), more ...func(*api.Config)) {
 	for network, want := range map[string]map[string]string{"closed": r.closed, "open": r.open} {
+		if raceDetector && network == "open" && maps.Equal(want, opened(r.closed)) {
+			continue
+		}
 		t.Run(r.method+" "+r.request+" "+network, func(t *testing.T) {
 			t.Parallel()
 			check(begin(t, network == "closed", strings.Split(r.rights, ","), more...), want)

@@ -13,25 +13,17 @@ func (w *world) Remember() (rewind func()) {
 	defer w.Mu.Unlock()
 	states := map[messages.GroupID]*kv.Map{}
 	for id, g := range w.Groups {
-		states[id] = copyOf(g.state)
+		states[id] = g.state.Clone()
 	}
 	return func() {
 		w.Workers.Wait()
 		w.Mu.Lock()
 		defer w.Mu.Unlock()
 		for id, g := range w.Groups {
-			g.state = copyOf(states[id])
+			g.state = states[id].Clone()
 			g.index++
 		}
 		close(w.changed)
 		w.changed = make(chan struct{})
 	}
-}
-
-func copyOf(state *kv.Map) *kv.Map {
-	copied := kv.NewMap()
-	for key, value := range state.Scan(nil, nil) {
-		copied.Set(key, value)
-	}
-	return copied
 }
