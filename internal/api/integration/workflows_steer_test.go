@@ -1,0 +1,31 @@
+package integration
+
+import (
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestAcceptedSteeringSucceedsWhenTheWorkflowCannotBeRead(t *testing.T) {
+	s := newSteering(t)
+	id := s.submit(`{"event": "signed"}`)
+	s.Mu.Lock()
+	s.OnQuery = func(*messages.QueryRequest, kv.View) (kv.View, error) {
+		return nil, messages.Errorf(messages.Unavailable, "query", "", "no replica is reachable")
+	}
+	s.Mu.Unlock()
+
+	_, err := s.steers.Pause(t.Context(), connect.NewRequest(&messages.SteerRequest{Id: id}))
+	s.must(err)
+	_, err = s.steers.Resume(t.Context(), connect.NewRequest(&messages.SteerRequest{Id: id}))
+	s.must(err)
+	s.must(s.answer(id, "signed", false))
+
+	result, err := s.Tasks.Result(t.Context(), connect.NewRequest(&messages.ResultRequest{Id: id}))
+	if err != nil || result.Msg.State != "finished" {
+		t.Errorf("got %v, %v; want a finished workflow", result, err)
+	}
+}
