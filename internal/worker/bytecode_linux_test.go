@@ -40,7 +40,7 @@ def compiled():
 			t.Fatalf("%s: compiled = %s, want %s (failure: %v)", when, done.Result, want, done.Failure)
 		}
 	}
-	first, second := launcher(t, Limits{}), launcher(t, Limits{})
+	first, second := privateLauncher(t, Limits{}), privateLauncher(t, Limits{})
 	t.Setenv("PYTHONDONTWRITEBYTECODE", "1")
 	check("with an empty cache", first, "true")
 	t.Setenv("PYTHONDONTWRITEBYTECODE", "")

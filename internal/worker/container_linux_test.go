@@ -113,7 +113,7 @@ def slow():
 `
 	inEngines(t, func(t *testing.T, c *messages.Container) {
 		env := containedModule(t, c, code)
-		l := launcher(t, Limits{})
+		l := privateLauncher(t, Limits{})
 		begin := func() *subject {
 			s := startIn(t, l, env)
 			expect[Ready](s)
@@ -173,7 +173,7 @@ func TestAContainerThatDoesNotStart(t *testing.T) {
 	env := module(t, "")
 	env.Container = &messages.Container{Engine: engine, Image: "x", User: "0:0"}
 	events := make(chan Event, 10)
-	_, err := launcher(t, Limits{}).Start(context.Background(), env, func(all ...Event) {
+	_, err := privateLauncher(t, Limits{}).Start(context.Background(), env, func(all ...Event) {
 		for _, e := range all {
 			events <- e
 		}
@@ -269,7 +269,7 @@ func TestContainerGetsItsGPUs(t *testing.T) {
 	env := module(t, "import os\nseen = os.environ['FLOW_RESOURCE_GPU'] + os.environ['DEVICES']\ndef devices(): return seen\n")
 	env.Container = &messages.Container{Engine: engine, Image: "the-image", User: "0:0", GPUs: "3,7"}
 	env.Env, env.UnitVariables = []string{"FLOW_RESOURCE_GPU=all"}, map[string]string{"FLOW_RESOURCE_GPU": "0,2"}
-	s := startIn(t, launcher(t, Limits{}), env)
+	s := startIn(t, privateLauncher(t, Limits{}), env)
 	expect[Ready](s)
 	if d := s.call("devices"); string(d.Result) != `"0,2 nvidia.com/gpu=3 nvidia.com/gpu=7"` {
 		t.Errorf("got %s %v", d.Result, d.Failure)

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -20,21 +21,36 @@ func TestMain(m *testing.M) {
 		node(os.Args[2], os.Args[3])
 	}
 	Dispatch(nil)
-	os.Exit(m.Run())
+	// Loading certificates doubles the time that Node.js takes to start, and no test uses them.
+	_ = os.Unsetenv("NODE_EXTRA_CA_CERTS")
+	self, err := os.Executable()
+	if err != nil {
+		panic(err)
+	}
+	dir, err := os.MkdirTemp("", "flow-runners-")
+	if err != nil {
+		panic(err)
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	if template, err = New(Config{Watchdog: []string{self, "watchdog"}, Dir: dir}); err != nil {
+		panic(err)
+	}
+	m.Run()
 }
 
 // limit is how long the tests wait for what must come.
 const limit = 3 * time.Minute
 
+// findPython returns the path of the interpreter itself, since python3 can be a slow wrapper.
+var findPython = sync.OnceValues(func() ([]byte, error) {
+	return exec.Command("python3", "-c", "import sys; print(sys.executable)").Output()
+})
+
 func python(t testing.TB) string {
 	t.Helper()
-	path, err := exec.LookPath("python3")
+	out, err := findPython()
 	if err != nil {
-		t.Fatal("python3 is needed to test workers")
-	}
-	out, err := exec.Command(path, "-c", "import sys; print(sys.executable)").Output()
-	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("python3 is needed to test workers: %v", err)
 	}
 	return strings.TrimSpace(string(out))
 }
@@ -49,13 +65,25 @@ func module(t testing.TB, code string) messages.Environment {
 	return messages.Environment{Interpreter: python(t), Dir: dir, Module: "functions", Paths: []string{dir}}
 }
 
+// template is a launcher that starts no worker. Others use its copy of the runners, which has over a hundred files.
+var template *Launcher
+
+// launcher returns a launcher that shares the runners' files with other tests.
 func launcher(t testing.TB, limits Limits) *Launcher {
 	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
+	if limits != (Limits{}) {
+		return privateLauncher(t, limits)
 	}
-	l, err := New(Config{Watchdog: []string{self, "watchdog"}, Dir: filepath.Join(t.TempDir(), "workers"), Limits: limits})
+	l := &Launcher{config: template.config, runner: template.runner, running: map[*Process]struct{}{}, loops: map[string]*loops{}}
+	l.config.Dir = t.TempDir()
+	t.Cleanup(func() { _ = l.Close() })
+	return l
+}
+
+// privateLauncher returns a launcher with its own copy of the runners, which a test may change or hide.
+func privateLauncher(t testing.TB, limits Limits) *Launcher {
+	t.Helper()
+	l, err := New(Config{Watchdog: template.config.Watchdog, Dir: filepath.Join(t.TempDir(), "workers"), Limits: limits})
 	if err != nil {
 		t.Fatal(err)
 	}
