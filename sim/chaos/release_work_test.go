@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/messages"
@@ -23,6 +24,7 @@ type releasedWork struct {
 	BlobCall        string // its result is a blob
 	BlobSHA256      string
 	GeneratorCall   string // kept.count(3)
+	Conversation    string // typed.chat(), which has had one message; empty if the data lacks the module typed
 }
 
 // continuesWork checks the work that a work.json file lists. The actor kept.Cart "ada" must also
@@ -48,6 +50,32 @@ func (l *lab) continuesWork(file string) {
 	l.approve(work.DurableCall, new(`"ada"`))
 	l.wantText("the durable call's result", l.ended(work.DurableCall, "finished").GetResult(), `["reserved order-7","ada",{"tea":1}]`)
 	l.wantCalls("kept.reserve", 1) // the replay must not repeat a completed step
+	if work.Conversation != "" {
+		l.gives("typed.Account.show", `["ada"]`, `"{datetime.date(2026, 2, 3): Decimal('1.10')}"`)
+		l.wantConversationToContinue(work.Conversation)
+		l.wantNamedSchedule()
+	}
+}
+
+func (l *lab) wantConversationToContinue(id string) {
+	ask, err := l.c.AskEvent(l.t.Context(), &messages.AnswerRequest{Id: id, Event: "say", Data: new(`"second"`)})
+	l.must(err)
+	l.wantText("the reply", l.ended(ask.Id, "finished").GetResult(), "3")
+	l.wantText("the conversation's result", l.ended(id, "finished").GetResult(), `["hello","first","second"]`)
+	page, err := l.c.ListCalls(l.t.Context(), &messages.ListCallsRequest{Tracking: id})
+	l.must(err)
+	steps := slices.DeleteFunc(page.Calls, func(c *messages.CallInfo) bool { return c.StepName != "greet" })
+	if len(steps) != 1 {
+		l.t.Errorf("the replay must not repeat the completed step, but its calls are %v", steps)
+	}
+}
+
+// wantNamedSchedule checks a yearly schedule. It is paused, so it does not tick on any date.
+func (l *lab) wantNamedSchedule() {
+	schedule := decoded(l.t, []byte(l.cli("-o", "jsonl", "ls", "schedules", "typed.report")))
+	for field, want := range map[string]string{"name": "acme", "args": `["acme"]`, "interval_ms": "31536000000", "missed": "run_once", "state": "paused"} {
+		l.wantText("the named schedule's "+field, fmt.Sprint(schedule[field]), want)
+	}
 }
 
 func (l *lab) wantStoredResults(work releasedWork) {

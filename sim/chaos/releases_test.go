@@ -15,7 +15,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/internal/archive/restore"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition"
@@ -29,7 +28,10 @@ const releases = "testdata/releases"
 var release = flag.String("release", "", "keep the data of TestReleasedDataOpenWhole in testdata/releases, under this name")
 
 // workFiles has a file for each release whose data includes actors, durable calls and blobs.
-var workFiles = map[string]string{"4327f9fa": releases + "/4327f9fa/work.json"}
+var workFiles = map[string]string{
+	"4327f9fa": releases + "/4327f9fa/work.json",
+	"a032240c": releases + "/a032240c/work.json",
+}
 
 // heldSocket belongs to the stopped processor idle, so its calls stay queued.
 const heldSocket = "held.do_this"
@@ -126,10 +128,7 @@ func releasedNode(t *testing.T, archive string) *lab {
 	}
 	launch(t, w, n)
 	awaitReady(t, w, 0)
-	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
-	succeeds(t, err)
-	t.Cleanup(c.Close)
-	return &lab{t: t, w: w, c: c}
+	return &lab{t: t, w: w, c: newClient(t, w)}
 }
 
 // inventory returns the sorted names of each kind of object, and each call's socket, state and

@@ -159,11 +159,11 @@ class Go(Program):
 
 
 class Released(Program):
-    """The wheel of the last release, built from the repository's history."""
+    """The wheel of the last release without policies, built from the repository's history."""
 
     def __init__(self, network: Network) -> None:
         super().__init__(network)
-        release, source = (ROOT / "sim/chaos/testdata/releases/LATEST").read_text().strip(), network.directory / "released"
+        release, source = "4327f9fa", network.directory / "released"
         if subprocess.run(["git", "cat-file", "-e", release + "^{commit}"], cwd=ROOT, capture_output=True).returncode:
             raise unittest.SkipTest(f"this clone does not have the release {release}")
         subprocess.run(["git", "archive", "-o", f"{source}.tar", release, "sdk"], cwd=ROOT, check=True)
