@@ -1,5 +1,7 @@
-//go:build nofsync
+//go:build plant
 
 package boltlog
 
-const noSync = true
+import "github.com/elasticcode/flow/internal/fault/plant"
+
+var noSync = plant.On(plant.AckBeforeFsync)

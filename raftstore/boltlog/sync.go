@@ -1,7 +1,7 @@
-//go:build !nofsync
+//go:build !plant
 
 package boltlog
 
-// noSync leaves fsync on. The build tag nofsync turns it off, for the test that
+// noSync leaves fsync on. An injected bug turns it off, for the test that
 // must fail then.
 const noSync = false

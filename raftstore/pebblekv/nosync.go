@@ -1,7 +1,16 @@
-//go:build nofsync
+//go:build plant
 
 package pebblekv
 
-import "github.com/cockroachdb/pebble/v2/vfs"
+import (
+	"github.com/cockroachdb/pebble/v2/vfs"
 
-func disk() vfs.FS { return unsynced{vfs.Default} }
+	"github.com/elasticcode/flow/internal/fault/plant"
+)
+
+func disk() vfs.FS {
+	if plant.On(plant.AckBeforeFsync) {
+		return unsynced{vfs.Default}
+	}
+	return vfs.Default
+}

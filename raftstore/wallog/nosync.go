@@ -1,14 +1,20 @@
-//go:build nofsync
+//go:build plant
 
 package wallog
 
 import (
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/types"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
 )
 
-// files do not reach the disk: for the test that must fail then.
-func files() types.VFS { return unsynced{fs.New()} }
+func files() types.VFS {
+	if plant.On(plant.AckBeforeFsync) {
+		return unsynced{fs.New()}
+	}
+	return zeroing{fs.New()}
+}
 
 type unsynced struct{ types.VFS }
 

@@ -1,4 +1,4 @@
-//go:build !nofsync
+//go:build !plant
 
 package wallog
 

@@ -17,7 +17,7 @@ func TestBackupAndRestore(t *testing.T) {
 	w, repository := started(t, 1)
 	quickstart(t, w, repository)
 	ledger, end := driven(t, w, 4)
-	eventually(t, "calls to be answered", func() bool { return ledger.Len() > 300 })
+	awaitCalls(t, ledger, Sized(50, 300))
 
 	other, err := New(w.Bin, t.TempDir(), 1)
 	if err != nil {
@@ -52,7 +52,7 @@ func TestBackupAtAnyNode(t *testing.T) {
 	w, repository := started(t, 4, "--partitions", "4")
 	quickstart(t, w, repository)
 	ledger, end := driven(t, w, 4)
-	eventually(t, "calls to be answered", func() bool { return ledger.Len() > 300 })
+	awaitCalls(t, ledger, Sized(50, 300))
 	for _, n := range w.Nodes {
 		file, known := filepath.Join(t.TempDir(), n.Name), ledger.Len()
 		cli(t, w, n.Address(), "", "backup", file)

@@ -16,7 +16,6 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
 	"github.com/elasticcode/flow/messages"
 )
@@ -101,10 +100,7 @@ func otherRegion(t *testing.T, l *lab) *Network {
 func (l *lab) movedTo(w *Network) *lab {
 	launch(l.t, w, w.Nodes[0])
 	awaitReady(l.t, w, 0)
-	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
-	l.must(err)
-	l.t.Cleanup(c.Close)
-	return &lab{l.t, w, l.repository, c}
+	return &lab{l.t, w, l.repository, newClient(l.t, w)}
 }
 
 func TestRestoreFromS3HasEverythingBeforeTheReportedPosition(t *testing.T) {

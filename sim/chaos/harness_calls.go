@@ -93,3 +93,6 @@ func (l *Lab) WantCalls(socket string, want int) {
 		l.T.Errorf("%s has %d calls, want %d: %v", socket, len(page.GetCalls()), want, err)
 	}
 }
+
+// LoadRate returns the Rate of a test's Ledger. Without a limit, its callers use all spare CPU time.
+func LoadRate() int { return Sized(50, 0) }

@@ -13,23 +13,32 @@ import (
 	"time"
 )
 
-// Bin returns the directory in which `make build` puts the binaries.
+// builtDir is where `make build` puts the binaries.
+const builtDir = "../../bin"
+
+// Bin returns the directory with the binaries under test. NEW_BIN overrides it.
 func Bin(t testing.TB) string {
 	t.Helper()
-	dir, err := filepath.Abs("../../bin")
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir := absolute(t, cmp.Or(os.Getenv("NEW_BIN"), builtDir))
 	if _, err := os.Stat(filepath.Join(dir, "node")); err != nil {
 		t.Fatalf("%v; run make build first", err)
 	}
 	return dir
 }
 
+func absolute(t testing.TB, path string) string {
+	t.Helper()
+	path, err := filepath.Abs(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
 // Installed returns a path in bin/env, where `make test` and `make check` install other programs.
 func Installed(t testing.TB, path string) string {
 	t.Helper()
-	return filepath.Join(Bin(t), "env", path)
+	return absolute(t, filepath.Join(builtDir, "env", path))
 }
 
 // LastRelease returns the directory with the last release's binaries. OLD_BIN overrides it.

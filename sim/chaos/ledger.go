@@ -27,9 +27,12 @@ const checkLimit = 2 * time.Minute
 type Ledger struct {
 	// Patience, if set before Drive, replaces the constant Patience.
 	Patience time.Duration
+	// Rate, if set before Drive, limits the calls per second, except during AtFullSpeed.
+	Rate int
 
-	network *Network
-	socket  string
+	network   *Network
+	socket    string
+	fullSpeed atomic.Bool
 
 	mu      sync.Mutex
 	calls   []entry
@@ -77,11 +80,21 @@ func (l *Ledger) Drive(ctx context.Context, callers int, stop <-chan struct{}) {
 					return
 				default:
 					l.call(ctx, c, fmt.Sprintf("%d", number.Add(1)))
+					if l.Rate > 0 && !l.fullSpeed.Load() {
+						time.Sleep(time.Duration(callers) * time.Second / time.Duration(l.Rate))
+					}
 				}
 			}
 		})
 	}
 	wait.Wait()
+}
+
+// AtFullSpeed suspends Rate while it runs fault, so that the fault hits calls in flight.
+func (l *Ledger) AtFullSpeed(fault func()) {
+	l.fullSpeed.Store(true)
+	defer l.fullSpeed.Store(false)
+	fault()
 }
 
 func (l *Ledger) client(caller int) (*client.Client, error) {

@@ -18,7 +18,7 @@ func driven(t *testing.T, w *Network, callers int) (*Ledger, func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	ledger, stop, done := NewLedger(w, doSomething), make(chan struct{}), make(chan struct{})
-	ledger.Patience = speedTarget(Patience)
+	ledger.Patience, ledger.Rate = speedTarget(Patience), LoadRate()
 	go func() { defer close(done); ledger.Drive(ctx, callers, stop) }()
 	var once bool
 	end := func() {
@@ -47,16 +47,18 @@ func awaitReady(t *testing.T, w *Network, losses int) {
 func TestRollingRestartIsNotNoticed(t *testing.T) {
 	w, repository := started(t, 3)
 	quickstart(t, w, repository)
-	ledger, end := driven(t, w, callersInTests)
+	ledger, end := driven(t, w, Sized(8, callersInTests))
 	transfers := 0
 	for _, n := range w.Nodes {
-		before := ledger.Len()
-		eventually(t, "calls to run", func() bool { return ledger.Len() > before+100 })
-		ledger.Slowest()
-		began := time.Now()
-		if err := n.Stop(); err != nil {
-			t.Errorf("%s ended with %v", n.Name, err)
-		}
+		var began time.Time
+		ledger.AtFullSpeed(func() {
+			awaitCalls(t, ledger, 100)
+			ledger.Slowest()
+			began = time.Now()
+			if err := n.Stop(); err != nil {
+				t.Errorf("%s ended with %v", n.Name, err)
+			}
+		})
 		stopped := time.Since(began)
 		log, err := os.ReadFile(n.LogFile())
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -36,11 +37,10 @@ for line in sys.stdin:
 
 const keysPerBlock = 10
 
-// TestAKeyHasOneCallDuringAnUpgrade sends the same keys from the released Python package, which sends
+// TestAKeyHasOneCallDuringAnUpgrade sends the same keys from an older Python package, which sends
 // a policy as a workflow, and from the current one, while the nodes and then the feature level change.
 func TestAKeyHasOneCallDuringAnUpgrade(t *testing.T) {
-	drill(t)
-	w, repository := startedFrom(t, lastRelease(t), 3)
+	w, repository := startedFrom(t, lastRelease(t), 3, "--feature-level", fmt.Sprint(messages.LevelPolicies-1))
 	quickstart(t, w, repository)
 	w.Bin = bin(t)
 	l := labOn(t, w, repository)
@@ -53,6 +53,7 @@ func TestAKeyHasOneCallDuringAnUpgrade(t *testing.T) {
 			for last := false; !last && !t.Failed(); { // the last block starts after the change
 				last = changed.Load()
 				blocks = append(blocks, sendBlock(t, senders, len(blocks)))
+				rest(t.Context(), Sized(200*time.Millisecond, 0)) // limits the load
 			}
 		})
 		defer sending.Wait()
@@ -63,7 +64,7 @@ func TestAKeyHasOneCallDuringAnUpgrade(t *testing.T) {
 	for _, n := range w.Nodes {
 		during(func() {
 			succeeds(t, n.Stop())
-			n.Bin = w.Bin
+			n.Bin, n.Flags = w.Bin, nil
 			start(t, n)
 			ready(l)
 		})

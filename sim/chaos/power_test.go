@@ -7,13 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/chaos/disk"
 )
@@ -37,7 +37,7 @@ type powerLoss struct {
 // says that the network did not come back.
 func (p powerLoss) run(t *testing.T) (lost, accepted int, err error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 5*soon)
 	defer cancel()
 	dir := t.TempDir()
 	repository, err := MakeRepository(ctx, "../../examples/processors", filepath.Join(dir, "repository"))
@@ -161,18 +161,18 @@ func (p powerLoss) missing(ctx context.Context, t *testing.T, w *Network, calls 
 	if err := w.Start(); err != nil {
 		t.Fatal(err)
 	}
-	back, cancel := context.WithTimeout(ctx, time.Minute)
+	back, cancel := context.WithTimeout(ctx, 2*soon)
 	defer cancel()
 	if err := comesBack(back, w, tolerated(p.nodes)); err != nil {
 		return 0, err
 	}
-	c, err := client.New(client.Options{Addresses: w.Addresses()})
+	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
 	for id, argument := range calls {
-		call, err := c.Result(back, id, 20*time.Second)
+		call, err := c.Result(back, id, speedTarget(20*time.Second))
 		if want := fmt.Sprintf(`"Do this String: %s"`, argument); err != nil || call.GetResult() != want {
 			if lost++; lost == 1 {
 				t.Logf("call %s of %q: %v, %v", id, argument, call, err)
@@ -201,12 +201,14 @@ func comesBack(ctx context.Context, w *Network, losses int) (err error) {
 
 // TestPowerLossKeepsWhatWasAccepted drops the bytes that were not synced.
 func TestPowerLossKeepsWhatWasAccepted(t *testing.T) {
-	drill(t)
 	for _, p := range []powerLoss{
 		{store: "wal", nodes: 1}, {store: "wal", nodes: 1, settled: true}, {store: "wal", nodes: 3},
 		{store: "bolt", nodes: 1}, {store: "bolt", nodes: 1, settled: true}, {store: "bolt", nodes: 3},
 	} {
 		t.Run(fmt.Sprintf("%s, %d nodes, settled %v", p.store, p.nodes, p.settled), func(t *testing.T) {
+			if p.store == "bolt" && !p.settled {
+				drill(t)
+			}
 			p.bin = bin(t)
 			lost, accepted, err := p.run(t)
 			if err != nil || lost > 0 {
@@ -220,11 +222,8 @@ func TestPowerLossKeepsWhatWasAccepted(t *testing.T) {
 // whose fsync does nothing loses calls.
 func TestPowerLossIsSeenWithoutFsync(t *testing.T) {
 	drill(t)
-	unsafe := t.TempDir()
-	build := exec.Command("go", "build", "-tags", "nofsync", "-o", unsafe+"/", "../../cmd/node", "../../cmd/flowcli")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build without fsync: %v\n%s", err, out)
-	}
+	unsafe := buildWithBugs(t)
+	t.Setenv("PLANT", string(plant.AckBeforeFsync))
 	for _, store := range []string{"wal", "bolt"} {
 		t.Run(store, func(t *testing.T) {
 			lost, accepted, err := powerLoss{bin: unsafe, nodes: 1, store: store, settled: true}.run(t)

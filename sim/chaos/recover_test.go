@@ -10,11 +10,10 @@ import (
 // The test runs the runbook on the last of three nodes. The node keeps everything it received,
 // accepts new members and reports what may be missing.
 func TestMajorityLost(t *testing.T) {
-	drill(t)
 	w, repository := started(t, 3)
 	quickstart(t, w, repository)
 	ledger, end := driven(t, w, 4)
-	eventually(t, "calls to be answered", func() bool { return ledger.Len() > 500 })
+	awaitCalls(t, ledger, Sized(50, 500))
 	end() // all three nodes get the acknowledged calls shortly afterwards
 	eventually(t, "all nodes to have all", func() bool { return sameEverywhere(t, w) })
 	KillAll(w.Nodes[1:])
@@ -47,6 +46,26 @@ func TestMajorityLost(t *testing.T) {
 	if out := cli(t, w, w.Nodes[2].Address(), "", "run", doSomething, "after"); out != "TEXT:after\n" {
 		t.Errorf("a call after it gave %q", out)
 	}
+}
+
+// A quorum acknowledges calls while the first node is down, and is then killed. The first node's disk
+// and one of the others form a quorum again, so a recovery from both must keep every call.
+func TestRecoveryFromAQuorumOfDisksLosesNothing(t *testing.T) {
+	w, repository := started(t, 3)
+	quickstart(t, w, repository)
+	stale, current := w.Nodes[0], w.Nodes[1]
+	succeeds(t, stale.Stop())
+	ledger, end := driven(t, w, 4)
+	awaitCalls(t, ledger, Sized(50, 500))
+	end()
+	KillAll(w.Nodes)
+
+	left := &Network{Bin: w.Bin, Dir: w.Dir, Nodes: []*Node{stale}}
+	steps := runbook(t, "recover.md#Recover from several nodes", "/var/lib/flow", stale.Data, "/copy/of/b", current.Data)
+	hasWords(t, typeAll(t, left, steps), "2 of 3")
+	start(t, stale)
+	awaitReady(t, left, 0)
+	succeeds(t, ledger.At(left).Check(t.Context(), "TEXT:"))
 }
 
 // sameEverywhere reports whether all nodes have applied the same entries.

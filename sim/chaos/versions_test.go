@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,19 +20,20 @@ import (
 
 // TestVersionsMix types upgrade.md while calls go on: from the last release to this tree, back, and forward
 // again. No caller sees an error. When the feature level has risen, the release is refused.
+// With -short, only one node goes back.
 func TestVersionsMix(t *testing.T) {
-	drill(t)
 	old := lastRelease(t)
 	w, repository := startedFrom(t, old, 3)
 	quickstart(t, w, repository)
 	w.Bin = bin(t)
 	l := labOn(t, w, repository)
+	defer l.noReplicaDiverged() // also explains a failure, because a diverged node stops
 	l.until("the network to have its level", soon, func() bool { return l.level() > 0 })
 	level := l.level()
 	endCalls := l.callsThatStoreText()
 	ledger, end := driven(t, w, 2)
-	changeTo := func(dir string, flags ...string) {
-		for i, n := range w.Nodes {
+	changeTo := func(dir string, nodes []*Node, flags ...string) {
+		for _, n := range nodes {
 			before, steps := ledger.Len(), runbook(t, "upgrade.md#Rolling upgrade", "NAME", n.Name)
 			typeAll(t, w, steps[:2])
 			succeeds(t, n.Stop())
@@ -39,15 +41,20 @@ func TestVersionsMix(t *testing.T) {
 			start(t, n)
 			ready(l)
 			typeAll(t, w, steps[3:])
-			l.until("the node to say which version it is", soon, func() bool { return (len(l.versions()) == 1) == (i == len(w.Nodes)-1) })
+			mixed := slices.ContainsFunc(w.Nodes, func(other *Node) bool { return other.Bin != dir })
+			l.until("the node to say which version it is", soon, func() bool { return (len(l.versions()) > 1) == mixed })
 			l.until("calls to go on", soon, func() bool { return ledger.Len() > before+20 })
 			endCalls()
 		}
 	}
-	changeTo(w.Bin, "--feature-level", strconv.Itoa(int(level)))
-	changeTo(old)
-	changeTo(w.Bin)
-	l.noReplicaDiverged()
+	trial := Sized(w.Nodes[:1], w.Nodes)
+	changeTo(w.Bin, trial, "--feature-level", strconv.Itoa(int(level)))
+	changeTo(old, trial)
+	changeTo(w.Bin, w.Nodes)
+	if !testing.Short() {
+		time.Sleep(15 * time.Second) // leaders compare digests every 10 s, and report only a mismatch
+		ready(l)
+	}
 	if level < messages.FeatureLevel {
 		l.cli("upgrade", "finish", "--yes")
 		l.until("the feature level to rise, everywhere", soon, func() bool { return l.level() == messages.FeatureLevel })
@@ -57,6 +64,7 @@ func TestVersionsMix(t *testing.T) {
 	end()
 	t.Logf("%d calls were answered meanwhile, the slowest after %s", ledger.Len(), ledger.Slowest())
 	succeeds(t, ledger.Check(t.Context(), "TEXT:"))
+	l.wantIdenticalReplicas()
 }
 
 // callsThatStoreText returns a function that runs one call that expires, one that fails and one that
@@ -87,19 +95,16 @@ func (l *lab) callsThatStoreText() func() {
 	}
 }
 
-// noReplicaDiverged waits for the leaders to compare their replicas, and checks that none has ever
-// differed. A digest covers all earlier entries, so one comparison checks the whole history.
+// noReplicaDiverged checks that no leader has found a replica with a different digest.
 func (l *lab) noReplicaDiverged() {
 	l.t.Helper()
-	time.Sleep(15 * time.Second) // leaders compare every 10 s, and report only a mismatch
 	for _, n := range l.w.Nodes {
 		log, err := os.ReadFile(n.LogFile())
 		succeeds(l.t, err)
 		if line := divergence.Find(log); line != nil {
-			l.t.Fatalf("node %s: %s", n.Name, line)
+			l.t.Errorf("node %s reported a divergence: %s", n.Name, line)
 		}
 	}
-	ready(l)
 }
 
 // divergence matches what either version logs when the digests of replicas differ.

@@ -26,3 +26,10 @@ func promptly(t *testing.T, limit time.Duration, command func() Output) (out Out
 	}
 	return out
 }
+
+// awaitCalls waits until n more calls of a ledger have completed.
+func awaitCalls(t *testing.T, ledger *Ledger, n int) {
+	t.Helper()
+	before := ledger.Len()
+	eventually(t, fmt.Sprint(n, " more calls to complete"), func() bool { return ledger.Len() >= before+n })
+}

@@ -148,7 +148,7 @@ func (f *fleet) survivesRestarts(proxy *nginx) {
 	prefix := strings.TrimSuffix(strings.TrimPrefix(f.Run(socket, `"x"`, "finished").GetResult(), `"`), `x"`)
 	ctx, cancel := context.WithCancel(f.T.Context())
 	ledger, stop, done := chaos.NewLedger(f.Network, socket), make(chan struct{}), make(chan struct{})
-	ledger.Patience = soon
+	ledger.Patience, ledger.Rate = soon, chaos.LoadRate()
 	go func() { defer close(done); ledger.Drive(ctx, 2, stop) }()
 	defer func() { cancel(); <-done }()
 	continues := func(after string) {

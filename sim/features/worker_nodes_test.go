@@ -104,6 +104,7 @@ func TestWorkerNodesComeAndGo(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ledger, stop, done := chaos.NewLedger(f.Network, socket), make(chan struct{}), make(chan struct{})
 	ledger.Patience = 5 * soon // calls wait while no worker node is left
+	ledger.Rate = chaos.LoadRate()
 	go func() { defer close(done); ledger.Drive(ctx, 2, stop) }()
 	defer func() { cancel(); <-done }()
 	goesOn := func(after string) {

@@ -12,11 +12,10 @@ import (
 	"github.com/elasticcode/flow/sim/chaos"
 )
 
-// The released worker nodes do not name their calls, and the released servers do not know claims.
+// The network starts below the feature level at which servers check the leases of worker nodes' reads.
 func TestWorkerNodeTransfersDataAtEachStepOfAnUpgrade(t *testing.T) {
-	chaos.Long(t)
 	released, current := chaos.LastRelease(t), chaos.Bin(t)
-	w, repository := chaos.StartNetworkFrom(t, released, 1, "--role", "server")
+	w, repository := chaos.StartNetworkFrom(t, released, 1, "--role", "server", "--feature-level", fmt.Sprint(messages.LevelLeasedReads-1))
 	w.Bin = current
 	f := &fleet{lab: &lab{chaos.NewLab(t, w, repository)}, token: filepath.Join(w.Dir, "token"), pool: &chaos.Network{Bin: current, Dir: w.Dir}}
 	t.Cleanup(f.pool.Close)
@@ -27,6 +26,7 @@ func TestWorkerNodeTransfersDataAtEachStepOfAnUpgrade(t *testing.T) {
 	f.Commit(f.Repository, "far.py", transferringFunctions)
 	f.CLI("spawn", "-g", f.Repository, "-m", "kinds", "-w", "2")
 	f.CLI("spawn", "-g", f.Repository, "-m", "far", "-w", "2")
+	server.Flags = []string{"--role", "server"}
 	restart := func(n *chaos.Node, bin string) {
 		chaos.Succeeds(t, n.Stop())
 		n.Bin = bin
