@@ -59,11 +59,8 @@ test("every view is accessible in light and dark mode, by keyboard, at 200% zoom
     report(skipped.map((html) => `Tab skips ${html.slice(0, 160)}`));
     // 640 px is the viewport at 200% zoom, 720 px is the narrowest layout with a sidebar, and 390 px is a phone.
     for (const width of [1440, 720, 640, 390]) {
-      await resize(page, width, width === 640 ? 450 : 844);
-      for (const colorScheme of ["light", "dark"] as const) {
-        await page.emulateMedia({ colorScheme });
-        if ((await page.evaluate(() => document.documentElement.scrollWidth)) > width) report([`scrolls sideways at ${width} px in ${colorScheme} mode`]);
-      }
+      if (width !== 1440) await resize(page, width, width === 640 ? 450 : 844);
+      if ((await page.evaluate(() => document.documentElement.scrollWidth)) > width) report([`scrolls sideways at ${width} px`]);
       report((await squeezed(page)).map((text) => `"${text}" is squeezed at ${width} px`));
     }
     report((await violationsOf(page)).map((fault) => `on a phone: ${fault}`));

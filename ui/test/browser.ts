@@ -19,6 +19,9 @@ export function program(): string | undefined {
   return undefined;
 }
 
+/** These flags save CPU. Fewer processes exchange fewer messages, and no page lives long enough to repay V8's optimizing compilers. */
+const frugal = ["--disable-gpu", "--in-process-gpu", "--enable-features=NetworkServiceInProcess2", "--js-flags=--no-maglev --no-turbofan --no-flush-bytecode"];
+
 /**
  * open starts a headless browser. Chromium needs --no-sandbox as root, which is acceptable because it loads only
  * our pages.
@@ -26,5 +29,5 @@ export function program(): string | undefined {
 export async function open(...flags: string[]): Promise<Browser> {
   const executablePath = program();
   if (!executablePath) throw new Error(`no browser is installed (looked for ${names.join(", ")})`);
-  return chromium.launch({ executablePath, headless: true, args: ["--disable-gpu", "--disable-quic", ...flags, ...(process.getuid?.() === 0 ? ["--no-sandbox"] : [])] });
+  return chromium.launch({ executablePath, headless: true, args: [...frugal, "--disable-quic", ...flags, ...(process.getuid?.() === 0 ? ["--no-sandbox"] : [])] });
 }

@@ -3,14 +3,10 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { after, test } from "node:test";
+import { test } from "node:test";
 import type { Locator, Page } from "playwright-core";
-import { open } from "./browser.js";
 import { Network } from "./network.js";
-import { Visitor } from "./visitor.js";
-
-const browser = open();
-after(async () => (await browser).close());
+import { visitor } from "./setup.js";
 
 /** User operates the page with one input device. */
 interface User {
@@ -31,13 +27,18 @@ const mouse = (page: Page): User => ({
 /** keyboard reaches each target with Tab or Shift+Tab, and never sets the focus directly. */
 function keyboard(page: Page): User {
   const tabTo = async (target: Locator) => {
+    // Finding the target costs more than a key press, so it is found again only if it was replaced or disabled.
+    const find = async () => (await target.and(page.locator(":not(:disabled)")).elementHandle()) ?? assert.fail();
+    let handle = await find();
     for (let presses = 0; presses < 200; presses++) {
-      const key = await target.and(page.locator(":not(:disabled)")).evaluate((element) => {
+      const key = await handle.evaluate((element) => {
+        if (!element.isConnected || element.matches(":disabled")) return "stale";
         if (element.matches(":focus")) return "";
         return document.activeElement && element.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING ? "Shift+Tab" : "Tab";
       });
       if (!key) return;
-      await page.keyboard.press(key);
+      if (key === "stale") handle = await find();
+      else await page.keyboard.press(key);
     }
     assert.fail(`Tab does not reach ${target}`);
   };
@@ -60,9 +61,8 @@ for (const device of [mouse, keyboard]) {
     const requests: unknown[] = [];
     const ledger = createServer((request, response) => void text(request).then((body) => (requests.push([request.method, request.url, request.headers.authorization, JSON.parse(body)]), response.end())));
     const network = new Network("4");
-    t.after(() => (ledger.close(), network.remove()));
+    t.after(() => (ledger.close(), visitor.closePages().finally(() => network.remove())));
     await Promise.all([once(ledger.listen(0, "127.0.0.1"), "listening"), network.start()]);
-    const visitor = new Visitor(browser);
     const page = await visitor.visit(`${network.url}/ui/`);
     const { press, type, choose } = device(page);
     const dialog = page.getByRole("dialog");

@@ -3,7 +3,6 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { open } from "./browser.js";
 import { Meter } from "./meter.js";
 import { Network } from "./network.js";
 import { addWorkflows, grow, sizes } from "./sizes.js";
@@ -36,8 +35,7 @@ const budgetPerSecond = { bytes: 20_000, work: 150 };
 
 test("many sockets and calls", { skip: large ? false : "needs SIZES: run `make long`, or SIZES=1000x40000 make ui-test" }, async (t) => {
   const network = new Network("8");
-  const browser = await open();
-  const visitor = new Visitor(browser);
+  const visitor = new Visitor();
   const shown = (page: Page) => page.locator(page.url().endsWith("/ui/") ? ".causes li" : "main table:visible, main .react-flow__node, main .empty:visible, main article.card, main .group").first().waitFor({ timeout: within(10) });
   try {
     await network.start();
@@ -50,7 +48,7 @@ test("many sockets and calls", { skip: large ? false : "needs SIZES: run `make l
     await t.test("each view is within its budget", async () => {
       const over: string[] = [];
       for (const view of [...views, ...Object.keys(details)]) {
-        const page = await visitor.visit();
+        const page = await visitor.visitInNewProfile();
         const meter = await Meter.on(page);
         await page.goto(`${network.url}/ui/${view}`);
         await (details[view] ? page.locator(details[view]).first().waitFor() : shown(page));
@@ -74,7 +72,7 @@ test("many sockets and calls", { skip: large ? false : "needs SIZES: run `make l
     });
 
     await t.test("the editor fetches only the selected object", async () => {
-      const page = await visitor.visit();
+      const page = await visitor.visitInNewProfile();
       const meter = await Meter.on(page);
       await page.goto(`${network.url}/ui/flows?mode=edit&flow=shop.order`);
       await shown(page);
@@ -102,7 +100,7 @@ test("many sockets and calls", { skip: large ? false : "needs SIZES: run `make l
       await visitor.done(page);
     });
   } finally {
-    await browser.close();
+    await visitor.close();
     await network.remove();
   }
 });

@@ -32,7 +32,7 @@ test("login, permissions and logout work on a network with authentication", asyn
   await page.getByRole("heading", { name: "Log in" }).waitFor();
   await other.getByRole("heading", { name: "Log in" }).waitFor();
   assert.equal(await page.evaluate(() => document.cookie), "");
-  await page.context().close();
+  await visitor.done(page, /status of 40[13]/);
 });
 
 test("a new tab needs no password after the only tab was reloaded", async () => {
@@ -47,7 +47,7 @@ test("a new tab needs no password after the only tab was reloaded", async () => 
   const other = await page.context().newPage();
   await other.goto(`${network.url}/ui/queues`);
   await other.getByRole("heading", { name: "parcels" }).waitFor();
-  await page.context().close();
+  await visitor.done(page, /status of 40[13]/);
 });
 
 async function logsInByCode(): Promise<void> {
@@ -58,7 +58,7 @@ async function logsInByCode(): Promise<void> {
   const page = await visitor.visit(`${network.url}/ui/#code=${code}`);
   await page.locator(".who summary", { hasText: "ann" }).waitFor();
   assert.ok(!page.url().includes(code));
-  await page.context().close();
+  await visitor.done(page, /status of 40[13]/);
 }
 
 test("a code in the URL logs the browser in", logsInByCode);

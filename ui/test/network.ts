@@ -106,6 +106,9 @@ class Cart:
 `,
 };
 
+/** The ports of removed networks. The browser caches scripts by URL, so reusing a port keeps its caches warm. */
+const releasedPorts: number[] = [];
+
 /** Network is a single-node test network with its own Git repository. */
 export class Network {
   readonly folder = mkdtempSync(join(tmpdir(), "flow-ui-"));
@@ -122,7 +125,7 @@ export class Network {
 
   async start(...flags: string[]): Promise<void> {
     const bootstraps = !this.port && !flags.includes("--join");
-    this.port ||= await freePort();
+    this.port ||= releasedPorts.pop() ?? (await freePort());
     this.process = spawn(
       join(binaries, "node"),
       ["--data", `${this.folder}/data`, "--runtime", `${this.folder}/run`, "--port", `${this.port}`, "--name", "alpha", "--cpus", this.cpus, "--partitions", "1", "--stop-grace", "1ms", ...flags],
@@ -148,6 +151,8 @@ export class Network {
 
   async remove(): Promise<void> {
     await this.stop();
+    if (this.port) releasedPorts.push(this.port);
+    this.port = 0;
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 5 });
   }
 

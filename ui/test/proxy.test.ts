@@ -4,8 +4,6 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import type { Browser } from "playwright-core";
-import { open } from "./browser.js";
 import { binaries, freePort, Network, until } from "./network.js";
 import { Visitor } from "./visitor.js";
 
@@ -16,7 +14,7 @@ describe("behind nginx", { skip: missing && `${missing} is not installed` }, () 
   const network = new Network();
   const file = (name: string) => join(network.folder, name);
   const urls: Record<string, string> = {};
-  let browser: Browser;
+  const visitor = new Visitor(["--ignore-certificate-errors", "--host-resolver-rules=MAP flow.test 127.0.0.1"]);
   let nginx: ChildProcess;
   let token = "";
 
@@ -27,7 +25,6 @@ describe("behind nginx", { skip: missing && `${missing} is not installed` }, () 
   }
 
   before(async () => {
-    browser = await open("--ignore-certificate-errors", "--host-resolver-rules=MAP flow.test 127.0.0.1");
     await network.start();
     await network.fill();
     await network.stop();
@@ -54,7 +51,7 @@ describe("behind nginx", { skip: missing && `${missing} is not installed` }, () 
     await until("nginx forwards requests", async () => (await fetch(`http://127.0.0.1:${port}/a/b/healthz`)).ok);
   });
 
-  after(() => Promise.all([browser?.close(), nginx?.kill() && once(nginx, "exit")]).then(() => network.remove()));
+  after(() => Promise.all([visitor.close(), nginx?.kill() && once(nginx, "exit")]).then(() => network.remove()));
 
   test("nginx does not buffer a stream", async () => {
     const request = Buffer.from('{"name": "shop.say"}');
@@ -82,7 +79,6 @@ describe("behind nginx", { skip: missing && `${missing} is not installed` }, () 
 
     test(`the web UI works ${name}`, async () => {
       const url = (urls[name] ?? "").replace("127.0.0.1", "flow.test"); // a name, so that a page without TLS is not a secure context
-      const visitor = new Visitor(browser);
       const page = await visitor.visit(`${url}/`);
       assert.equal(page.url(), `${url}/ui/`);
       await page.getByText("With a token").click();

@@ -6,7 +6,7 @@ import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { extname, join } from "node:path";
-import { after, test } from "node:test";
+import { after, afterEach, test } from "node:test";
 import { open } from "./browser.js";
 import { within } from "./visitor.js";
 
@@ -22,33 +22,34 @@ await once(server.listen(0, "127.0.0.1"), "listening");
 const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 const browser = await open();
 after(async () => (await browser.close(), server.close()));
+afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
 
-/** visit opens a page, and blocks and records its requests to other hosts. */
-async function visit(path: string, colorScheme: "light" | "dark" = "light") {
+/** visit opens a page, and blocks and records its requests to other hosts. Indexing the manual takes seconds, so search is optional. */
+async function visit(path: string, { colorScheme = "light", search = false }: { colorScheme?: "light" | "dark"; search?: boolean } = {}) {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, colorScheme });
   context.setDefaultTimeout(within(60));
   const foreign: string[] = [];
   await context.route((url) => url.origin !== origin, (route) => (foreign.push(route.request().url()), route.abort()));
+  if (!search) await context.route("**/search_index.json", (route) => route.fulfill({ json: { config: { lang: ["en"], separator: " ", pipeline: [], fields: {} }, docs: [] } }));
   const page = await context.newPage();
   await page.goto(origin + path);
   return { page, foreign };
 }
 
 test("search finds the right guide, and nothing is requested from another host", async () => {
+  const { page, foreign } = await visit("/", { search: true });
+  const box = page.getByRole("textbox", { name: "Search" });
   for (const [word, guide] of Object.entries({ idempotency: "/guides/retries/", backup: "/operations/backup/", Kafka: "/guides/sources/" })) {
-    const { page, foreign } = await visit("/");
-    const box = page.getByRole("textbox", { name: "Search" });
     await box.fill(word); // typing it would also show the results of its prefixes
     await box.press("End");
-    const found = await page.locator(".md-search-result__item a").first().getAttribute("href");
+    const found = await page.locator(`.md-search-result__item:first-child a[href*="h=${word}" i]`).first().getAttribute("href");
     assert.ok(found?.startsWith(origin + guide), `${word} finds ${found}`);
-    assert.deepEqual(foreign, []);
-    await page.context().close();
   }
+  assert.deepEqual(foreign, []);
 });
 
 test("a page has navigation, copy buttons and a dark theme", async () => {
-  const { page, foreign } = await visit("/start/", "dark");
+  const { page, foreign } = await visit("/start/", { colorScheme: "dark" });
   await page.locator("body[data-md-color-scheme=slate]").waitFor();
   await page.getByRole("button", { name: "Copy to clipboard" }).first().waitFor();
   await page.getByRole("link", { name: "Concepts", exact: true }).first().click();
