@@ -10,7 +10,7 @@ import { CallsPlot, outcomes, useDeployments, useTimeline } from "../metrics/cha
 import { FunctionTable } from "../metrics/function-table";
 import { Legend } from "../metrics/plot";
 import { pollInterval, RangePicker, requestOf, useRange } from "../metrics/range";
-import { CallTable } from "../pages/calls";
+import { CallTable } from "../pages/calls-table";
 import { href, Link } from "../router";
 import { startDemo } from "../start/demo";
 import { Welcome } from "../start/welcome";

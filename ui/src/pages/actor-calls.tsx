@@ -5,7 +5,7 @@ import { ErrorMessage, Skeleton } from "../common/components";
 import { Panel } from "../common/panel";
 import { Time } from "../common/time";
 import { href, Link } from "../router";
-import { CallTable } from "./calls";
+import { CallTable } from "./calls-table";
 
 const shownCalls = 20;
 /** The search of one method stops after this many pages, or after scanning this many calls. */

@@ -3,7 +3,7 @@ import { callApi, toApiError, type ApiError } from "../api/client";
 import type { CallInfo, FindCallsRequest } from "../api/messages";
 import { Empty, ErrorMessage } from "../common/components";
 import { Time } from "../common/time";
-import { CallTable } from "./calls";
+import { CallTable } from "./calls-table";
 
 /** A search pauses after this many matches, or after scanning this many calls. */
 const maxMatches = 50;

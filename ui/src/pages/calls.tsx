@@ -1,23 +1,21 @@
-import { createContext, useContext, useEffect, useState } from "react";
+import { useEffect, useState } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
 import type { CallInfo, FindCallsRequest, ListCallsRequest, ListCallsResponse } from "../api/messages";
-import { CallLink, ended, CallResult, stateOf, CallTarget, shortId } from "../common/call";
+import { shortId } from "../common/call";
 import { count } from "../common/count";
-import { Command, Empty, ErrorMessage, LiveData, State } from "../common/components";
+import { Command, Empty, ErrorMessage, LiveData } from "../common/components";
 import { Text } from "../common/text";
-import { between, exact, Since, Time } from "../common/time";
+import { exact } from "../common/time";
 import { useLive } from "../live/live";
 import { setQuery, href, Link, useRoute } from "../router";
 import { NameFilter, SinceFilter, SocketFilter } from "../common/filters";
 import { CallActions } from "./calls-actions";
 import { SearchResults } from "./calls-search";
 import { useStableList } from "./calls-stable-list";
+import { CallTable, Selection } from "./calls-table";
 
 const page = 50;
 const states = ["running", "queued", "waiting", "finished", "failed", "expired", "cancelled"];
-
-/** Selection adds a checkbox to each row of the tables inside it. */
-const Selection = createContext<{ selected: CallInfo[]; select: (calls: CallInfo[]) => void } | undefined>(undefined);
 
 /** Calls lists calls, newest first. The filters are stored in the URL. */
 export function Calls() {
@@ -123,61 +121,6 @@ export function CallList({ request, filtered }: { request: ListCallsRequest; fil
 function summary(data: ListCallsResponse): string {
   const gates = Number(data.atGates ?? 0);
   return `${count(data.total, "call matches", "calls match")}${gates ? `, and ${count(gates, "message is", "messages are")} waiting at gates` : ""}.`;
-}
-
-export function CallTable({ calls, what = "Socket" }: { calls: CallInfo[]; what?: string }) {
-  const { selected = [], select } = useContext(Selection) ?? {};
-  return (
-    <div className="scroll">
-      <table className="calls cards">
-        <thead>
-          <tr>
-            {select && (
-              <th className="tick">
-                <span className="hidden">Selected</span>
-              </th>
-            )}
-            <th>State</th>
-            <th>Call</th>
-            <th>{what}</th>
-            <th>Received</th>
-            <th className="number">Duration</th>
-            <th className="wide">Result</th>
-          </tr>
-        </thead>
-        <tbody>
-          {calls.map((call) => (
-            <tr key={call.id}>
-              {select && (
-                <td className="tick">
-                  <input
-                    type="checkbox" aria-label="Select this call" checked={selected.some(({ id }) => id === call.id)}
-                    onChange={(event) => select(event.target.checked ? [...selected, call] : selected.filter(({ id }) => id !== call.id))}
-                  />
-                </td>
-              )}
-              <td>
-                <State of={stateOf(call)} />
-              </td>
-              <td>
-                <CallLink id={call.id} />
-              </td>
-              <td className="name">
-                <CallTarget of={call} />
-              </td>
-              <td>
-                <Time at={call.received} />
-              </td>
-              <td className="number">{ended(call.state) ? between(call.started ?? call.received, call.finished) : <Since at={call.received} />}</td>
-              <td className="wide">
-                <CallResult of={call} />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  );
 }
 
 /** More loads the next page of a list of calls. */

@@ -1,7 +1,8 @@
 import { useState } from "react";
 import type { CallInfo, ListCallsRequest, ListCallsResponse } from "../api/messages";
 import { useLive } from "../live/live";
-import { CallTable, More } from "../pages/calls";
+import { More } from "../pages/calls";
+import { CallTable } from "../pages/calls-table";
 import { Command, Empty, shellQuote, LiveData } from "../common/components";
 import { count } from "../common/count";
 import { WithSocket } from "../common/with-socket";
