@@ -18,26 +18,39 @@ sys.path.insert(0, str(ROOT / "sdk/python"))
 from elasticcode import testing  # noqa: E402
 
 BIN = Path(os.environ.get("FLOW_BIN", ROOT / "bin"))
+# Workers cache their bytecode here. A test that replaces HOME sets XDG_CACHE_HOME to it.
+CACHE = os.environ.get("XDG_CACHE_HOME") or str(Path.home() / ".cache")
+
+
+def start_node(stack, *flags):
+    """Starts a node with more flags, and stops it when the stack closes."""
+    start = testing.Node._process
+    with mock.patch.object(testing.Node, "_process", lambda *arguments: start(*arguments, *flags)):
+        return stack.enter_context(testing.node())
 
 
 @unittest.skipUnless((BIN / "node").exists(), f"there is no {BIN / 'node'}: run make build")
 class Deployment(unittest.TestCase):
+    node_flags = ()
+    variables = {}  # of this process and the node
+
     @classmethod
     def setUpClass(cls):
         cls.directory = Path(tempfile.mkdtemp(prefix="flow-apps-"))
         cls.addClassCleanup(shutil.rmtree, cls.directory, ignore_errors=True)
         undo = contextlib.ExitStack()
         cls.addClassCleanup(undo.close)
-        undo.enter_context(mock.patch.dict(os.environ, XDG_RUNTIME_DIR=str(cls.directory), XDG_DATA_HOME=str(cls.directory), FLOW_BIN=str(BIN)))
+        undo.enter_context(mock.patch.dict(os.environ, cls.variables, XDG_CACHE_HOME=CACHE, FLOW_BIN=str(BIN)))
+        os.environ.update(XDG_RUNTIME_DIR=str(cls.directory), XDG_DATA_HOME=str(cls.directory))
         os.environ.pop("FLOW_API", None)
-        cls.node = undo.enter_context(testing.node(directory=cls.directory))
+        cls.node = start_node(undo, *cls.node_flags)
 
     def setUp(self):
         self.repository = Path(tempfile.mkdtemp(dir=self.directory))
-        self.git("init", "-q", "-b", "main")
+        self.git("init", "-q", "--template=", "-b", "main")
 
     def git(self, *args):
-        subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@localhost", *args], cwd=self.repository, check=True)
+        subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@localhost", "-c", "maintenance.auto=false", *args], cwd=self.repository, check=True)
 
     def commit(self, files):
         for name, text in files.items():
@@ -58,6 +71,8 @@ class Deployment(unittest.TestCase):
 
     def until(self, holds):
         deadline = time.monotonic() + 120  # it only stops a test that hangs
+        pause = 0.02  # it grows, because a check may start a program
         while not holds():
             self.assertLess(time.monotonic(), deadline, "timed out")
-            time.sleep(0.02)
+            time.sleep(pause)
+            pause = min(1.5 * pause, 0.5)

@@ -141,6 +141,7 @@ class Shared:
         deadline = time.monotonic() + 60
         while socket("Box.get")("a") != [3, 50_000]:
             self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.02)
 
     def test_a_durable_function_only_passes_blobs_on(self):
         self.assertTrue(socket("relay").submit(DATA).get(60) == [True, DATA])
@@ -208,12 +209,10 @@ class OnNode(Shared, Deployment):
             self.assertEqual(contents(call.artifacts), {"plot.png": b"png", "log.txt": b"xxx"})
 
     def test_artifacts_survive_a_cancellation(self):
-        call, deadline = socket("report_and_stop").enqueue("wait"), time.monotonic() + 60
-        while not call.progress.done:
-            self.assertLess(time.monotonic(), deadline)
+        call = socket("report_and_stop").enqueue("wait")
+        self.until(lambda: call.progress.done)
         call.cancel()
-        while not call.artifacts:  # they are stored once the function has stopped
-            self.assertLess(time.monotonic(), deadline)
+        self.until(lambda: call.artifacts)  # they are stored once the function has stopped
         self.assertEqual(contents(call.artifacts), {"plot.png": b"png", "log.txt": b"xxx"})
 
     def test_threads_store_artifacts(self):

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import gc
 import itertools
+import os
 import re
 import sys
 import unittest
@@ -21,6 +22,8 @@ from elasticcode import Actor, Refused, Retry, Socket, actor, batched, durable, 
 from elasticcode._testing import _faults, _search  # noqa: E402
 from elasticcode._testing._faults import ALWAYS, OPTIONAL, Plan  # noqa: E402
 from elasticcode.tree import Tree  # noqa: E402
+
+CRASH_RUNS = int(os.environ.get("FLOW_CRASH_RUNS", 40))  # the fewest seeds for each corrected program
 
 
 def run(test, plan):
@@ -55,7 +58,11 @@ class Bugs(unittest.TestCase):
     def test_each_corrected_program_passes(self):
         for program, kinds, _ in PROGRAMS:
             with self.subTest(program.__name__):
-                self.assertEqual(search(partial(program, fixed=True), *kinds), _search.Verdict())
+                test = partial(program, fixed=True)
+                run(test, baseline := Plan((*ALWAYS, *kinds)))
+                # Every second seed tries a single fault, so these seeds try all of them.
+                runs = max(CRASH_RUNS, min(2 * len(baseline.offers), _search.RUNS))
+                self.assertEqual(search(test, *kinds, runs=runs), _search.Verdict())
 
     def test_each_bug_is_missed_without_the_marker(self):
         for program, _, _ in PROGRAMS:

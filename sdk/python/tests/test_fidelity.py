@@ -150,6 +150,7 @@ class Conductor:
 
 class Fidelity(Deployment):
     maxDiff = None
+    node_flags = ("--cpus=4",)  # enough to keep every idle worker
 
     def force(self, script, seconds):
         with contextlib.ExitStack() as stack:
@@ -157,7 +158,7 @@ class Fidelity(Deployment):
 
     def test_seeded_schedules_agree(self):
         self.node.spawn("cued_work", "-w", "4", "--call-cpus", "0.02", directory=CUED)
-        self.node.spawn("cued_saga", "--call-cpus", "0.02", directory=CUED)
+        self.node.spawn("cued_saga", "-w", "1", "--call-cpus", "0.02", directory=CUED)
         for plan, expected in schedules():
             with self.subTest(seed=plan.seed):
                 for seconds in TIMERS[:-1] if any(fault.kind == "timeout" for fault in plan.injected.values()) else ():

@@ -21,6 +21,7 @@ from deployment import ROOT, Deployment
 from elasticcode import Socket
 
 INITDB = shutil.which("initdb") or max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default="")
+UV = Path(sys.executable).with_name("uv")
 
 SETTINGS = """import os
 INSTALLED_APPS = ["orders"]
@@ -62,8 +63,7 @@ def pinned(*packages):
     return "".join(f"{name}=={importlib.metadata.version(name)}\n" for name in packages)
 
 
-@needs("django", "fastapi")
-class Guides(Deployment):
+class Guide(Deployment):
     def follow(self, guide, files):
         """Commits a guide's files with the given ones, and runs its commands. Returns what the first one prints."""
         text = (ROOT / "docs/guides" / guide).read_text("utf-8")
@@ -80,6 +80,11 @@ class Guides(Deployment):
         done = subprocess.run([sys.executable, "-B", "-c", program], cwd=self.repository, env=env, text=True, capture_output=True, timeout=300)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout.strip()
+
+
+@needs("django")
+class Django(Guide):
+    variables = {"PATH": f"{ROOT}/sdk/python/tests/quick_uv:{os.environ['PATH']}", "TEST_UV": str(UV)} if UV.exists() else {}
 
     def postgres(self):
         """Starts a server on a Unix socket. Returns the socket's directory, and a function that restarts the server."""
@@ -123,7 +128,12 @@ class Guides(Deployment):
         host, _ = self.postgres()
         env = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python"), "SHOP_DSN": f"host={host} user=shop dbname=postgres"}
         for command in ("manage.py makemigrations --check --dry-run", "-m pytest -q -p no:cacheprovider -p elasticcode._pytest"):
-            subprocess.run([sys.executable, "-B", *command.split()], cwd=ROOT / "examples/shop", env=env, check=True)
+            subprocess.run([sys.executable, *command.split()], cwd=ROOT / "examples/shop", env=env, check=True)
+
+
+@needs("fastapi")
+class FastAPI(Guide):
+    """Its packages are small, so the node installs them as it does for a user."""
 
     def test_fastapi(self):
         self.assertEqual(self.follow("fastapi.md", {"reports/__init__.py": "", "requirements.txt": pinned("pydantic")}), ["reports.tasks.summarize"])

@@ -129,7 +129,7 @@ class TLS(WithFakeNode):
         directory = tempfile.TemporaryDirectory()
         self.addCleanup(directory.cleanup)
         self.certificate, key = f"{directory.name}/certificate", f"{directory.name}/key"
-        command = "openssl req -x509 -nodes -newkey rsa:2048 -subj /CN=flow.test -addext subjectAltName=DNS:flow.test,IP:127.0.0.1".split()
+        command = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=flow.test -addext subjectAltName=DNS:flow.test,IP:127.0.0.1".split()
         subprocess.run([*command, "-out", self.certificate, "-keyout", key], check=True, capture_output=True)
         self.node.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.node.tls.load_cert_chain(self.certificate, key)

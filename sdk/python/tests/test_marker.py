@@ -126,7 +126,7 @@ class Marker(unittest.TestCase):
             for name, text in files.items():
                 Path(folder, name).write_text(text, "utf-8")
             environment = {**os.environ, "PYTHONPATH": str(SDK), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-            command = [PYTHON, "-B", "-m", "pytest", "-p", "elasticcode._pytest", "--strict-markers", "-Werror", "--junitxml=report.xml", *options]
+            command = [PYTHON, "-m", "pytest", "-p", "elasticcode._pytest", "--strict-markers", "-Werror", "--junitxml=report.xml", *options]
             done = subprocess.run(command, cwd=folder, env=environment, input="continue\n", capture_output=True, encoding="utf-8", timeout=600)
             self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
             cases = ElementTree.parse(Path(folder, "report.xml")).iter("testcase")

@@ -5,6 +5,7 @@ port.
 import asyncio
 import collections
 import contextlib
+import importlib.metadata
 import itertools
 import json
 import os
@@ -16,6 +17,7 @@ import tempfile
 import time
 import unittest
 import urllib.error
+import venv
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -24,6 +26,7 @@ from unittest import mock
 ROOT = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "sdk/python"), str(Path(__file__).parent)]
 
+from deployment import BIN, CACHE  # noqa: E402
 from fake_node import FakeNode, one_request, status  # noqa: E402
 from test_local import plain  # noqa: E402
 
@@ -32,7 +35,6 @@ from elasticcode._transport import _client  # noqa: E402
 from pyfi.client import api  # noqa: E402
 from pyfi.client.decorators import ProcessorBase, plug, processor, socket  # noqa: E402
 
-BIN = Path(os.environ.get("FLOW_BIN", ROOT / "bin"))
 SAMPLE = "pyfi.processors.sample."
 
 
@@ -95,6 +97,7 @@ def until_two_wait(result):
     end = time.monotonic() + 60
     while len(result.awaits) < 2:
         assert time.monotonic() < end, result.tree()
+        time.sleep(0.02)
 
 
 def on_sample(part):
@@ -123,6 +126,7 @@ class Node(unittest.TestCase):
         cls.addClassCleanup(undo.close)
         # This directory keeps the node and this process away from the user's own files.
         undo.enter_context(mock.patch.dict(os.environ, HOME=str(directory), XDG_RUNTIME_DIR=str(directory), XDG_DATA_HOME=str(directory), FLOW_BIN=str(BIN)))
+        os.environ["XDG_CACHE_HOME"] = CACHE
         os.environ.pop("FLOW_API", None)
         node = undo.enter_context(testing.node("store", directory=repository, port=int(os.environ.get("FLOW_TEST_PORT", 0))))
         shutil.copytree(node.directory / "run", directory / "elasticflow", copy_function=os.link, dirs_exist_ok=True)  # a hard link shares its lock
@@ -319,6 +323,7 @@ class Node(unittest.TestCase):
         self.addCleanup(call.cancel)
         while call.progress != (3, 8):
             self.assertLess(time.monotonic(), end, call.progress)
+            time.sleep(0.02)
 
     def test_an_exception_keeps_its_attributes_and_cause(self):
         for target in (Socket("store.fetches"), Socket("store.fetches").options(retries=0)):
@@ -505,6 +510,7 @@ os._exit(9)"""
         """Waits for the calls that a plug creates shortly after its source's result."""
         until, sent = time.monotonic() + 120, None
         while not sent and time.monotonic() < until:
+            time.sleep(0.02)
             sent = self.network.ask("Tasks/ListCalls", {"socket": socket}).get("calls")
         return sent or []
 
@@ -539,10 +545,13 @@ os._exit(9)"""
 class Installed(unittest.TestCase):
     def test_pip_builds_it_without_an_index(self):
         with tempfile.TemporaryDirectory() as directory:
-            subprocess.run([sys.executable, "-m", "venv", directory], check=True)
             python = str(Path(directory, "bin/python"))
+            # A recent pip can install into another environment, which saves installing pip there.
+            has_pip = any(int(found.version.partition(".")[0]) >= 23 for found in importlib.metadata.distributions(name="pip"))
+            venv.create(directory, symlinks=True, with_pip=not has_pip)
+            pip = [sys.executable, "-m", "pip", "--python", python] if has_pip else [python, "-m", "pip"]
             subprocess.run(
-                [python, "-m", "pip", "install", "-q", "--no-index", "--disable-pip-version-check", str(ROOT / "sdk/python"), str(ROOT / "sdk/pyfi")],
+                [*pip, "install", "-q", "--no-compile", "--no-index", "--disable-pip-version-check", str(ROOT / "sdk/python"), str(ROOT / "sdk/pyfi")],
                 check=True,
                 capture_output=True,
             )

@@ -127,7 +127,8 @@ class Recorded(Deployment):
         return call.id
 
     def waiting(self, call):
-        self.until(lambda: "approved" in self.flowcli("explain", "call", call.id))
+        call.wait_for("approved", 120)
+        self.assertIn("approved", self.flowcli("explain", "call", call.id))
         return call.id
 
     def history(self):

@@ -139,12 +139,6 @@ class Webhooks(Deployment):
     def calls(self, socket):
         return self.node_request("/flow.v1.Tasks/ListCalls", {"socket": socket}).get("calls", [])
 
-    def until(self, condition):
-        deadline = time.monotonic() + 120
-        while not condition():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.05)
-
     def test_a_webhook_that_is_delivered_twice_runs_once(self):
         before, body = len(self.calls("hooks.paid")), b'{"id": "evt_1"}'
         first = self.send("/_hooks/hooks.paid", body, stripe(body, age=60))

@@ -1,12 +1,14 @@
 """These tests use the real agent frameworks with scripted models. `make agents` installs them."""
 
+import gc
 import os
 import sys
 from pathlib import Path
 
 import pytest
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+sys.path[:0] = [str(Path(__file__).resolve().parents[n]) for n in (1, 2)]
+gc.set_threshold(100_000)  # the frameworks create many objects when they are imported
 
 # Nothing may leave this machine, whatever the user has configured.
 for name in list(os.environ):

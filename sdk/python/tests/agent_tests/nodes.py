@@ -1,12 +1,15 @@
 """Real nodes on loopback that a test can kill and restart. Their workers have the packages of this Python."""
 
 import contextlib
+import gc
 import os
 import subprocess
 import sys
 import sysconfig
 import time
 from pathlib import Path
+
+from deployment import CACHE
 
 from elasticcode._testing import _node
 from elasticcode._transport import _client
@@ -27,7 +30,7 @@ def until(read):
 class Nodes(_node.Node):
     def __init__(self, directory):
         super().__init__(directory)
-        self._environment.update(HOME=str(directory), XDG_RUNTIME_DIR=str(directory), XDG_DATA_HOME=str(directory))
+        self._environment.update(HOME=str(directory), XDG_RUNTIME_DIR=str(directory), XDG_DATA_HOME=str(directory), XDG_CACHE_HOME=CACHE)
         self.addresses, self._commands, self._processes = {}, {}, {}
 
     def add(self, name, *flags):
@@ -49,9 +52,12 @@ class Nodes(_node.Node):
         process.wait()
 
     def spawn(self, module, *options, directory):
-        """Deploys a module that imports from this Python's packages, instead of installing them again."""
+        """Deploys a module that imports from this Python's packages, instead of installing them again.
+
+        It collects garbage as rarely as this process, which makes those imports faster.
+        """
         file = directory / f"{module}.py"
-        file.write_text(f"import sys\nsys.path.append({sysconfig.get_path('purelib')!r})\n{file.read_text()}")
+        file.write_text(f"import gc, sys\ngc.set_threshold{gc.get_threshold()}\nsys.path.append({sysconfig.get_path('purelib')!r})\n{file.read_text()}")
         super().spawn(module, "--python", sys.executable, "--env", "OPENAI_AGENTS_DISABLE_TRACING=1", *options, directory=directory)
 
 

@@ -111,6 +111,8 @@ def test_the_openai_agents(nodes, project, provider):
 
 
 def test_the_graph_survives_a_kill(nodes, project):
+    for processor in nodes.network.ask("Objects/List", {"kind": "KIND_PROCESSOR"}).get("objects", ()):
+        nodes.flowcli("proc", "stop", processor["name"])  # otherwise it would import its framework again after the kill
     nodes.spawn("writer", directory=project)
     call = Socket("writer.article").enqueue("tea")
     call.wait_for("review", WAIT)

@@ -44,7 +44,7 @@ def setUpModule():
     running.node = node = running.stack.enter_context(testing.node())
     running.events, code = node.directory / "events", node.directory / "shop"
     running.events.mkdir()
-    shutil.copytree(PROJECT, code)
+    shutil.copytree(PROJECT, code, ignore=shutil.ignore_patterns("__pycache__"))
     deploy(code, "--celery", "shop.app", "-Q", "celery,mail", "--beat", "-w", 2, "--env", f"SHOP_EVENTS={running.events}")
 
 

@@ -14,7 +14,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Callable, TypeVar
 
-from elasticcode import testing
+from deployment import start_node
+
 from elasticcode._transport import _client
 
 T = TypeVar("T")
@@ -28,6 +29,7 @@ THREADS = 4  # cells that run concurrently
 # All processors serve project/functions.py. Targets are in `near` and `far`, which have different partitions, and
 # in `idle`, which never runs a call. Parents are in `senders`.
 _PROCESSORS = {"near": (1, THREADS + 1), "far": (2, THREADS + 1), "senders": (1, 2), "idle": (2, 1)}  # partition and concurrency
+_CPUS = 10  # A node keeps two idle workers for each CPU. With fewer, it would restart workers all the time.
 
 patience = threading.local()  # its attribute `seconds` replaces TIMEOUT
 
@@ -70,12 +72,12 @@ def get(kind: str, name: str) -> dict[str, Any]:
 class Network:
     def __init__(self, stack: contextlib.ExitStack) -> None:
         os.environ.setdefault("FLOW_BIN", str(ROOT / "bin"))
-        self.stack, self.node, self.version = stack, stack.enter_context(testing.node()), 0
+        self.stack, self.node, self.version = stack, start_node(stack, f"--cpus={_CPUS}"), 0
         self.directory, self.code = self.node.directory, self.node.directory / "project"
         self.environment = {name: value for name, value in os.environ.items() if not name.startswith(("GIT_", "FLOW_"))}
-        self.environment.update(FLOW_API=self.node.address, PYTHONDONTWRITEBYTECODE="1")
+        self.environment.update(FLOW_API=self.node.address)
         self.adapters: dict[str, Any] = {}  # those that have been started
-        shutil.copytree(HERE / "project", self.code)
+        shutil.copytree(HERE / "project", self.code, ignore=shutil.ignore_patterns("__pycache__"))
         self._git("init", "-q", "-b", "main")
         self._git("add", ".")
         self._git("commit", "-qm", "Start")

@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parents[1]), str(HERE / "project")]
+sys.path[:0] = [str(HERE.parents[1]), str(HERE.parent), str(HERE / "project")]
 
 import guarantees  # noqa: E402
 import network  # noqa: E402

@@ -10,7 +10,6 @@ import re
 import shutil
 import subprocess
 import sys
-import time
 import unittest
 import urllib.request
 from decimal import Decimal
@@ -304,9 +303,9 @@ class OnNode(Shared, Deployment):
         self.assertRaisesRegex(RemoteError, cause, Socket("without_arrow.kind"), blob(FRAME))
         self.assertRaisesRegex(RemoteError, cause, Socket("without_arrow.kind"), blob(LARGE_FRAME))
         self.assertRaisesRegex(RemoteError, cause, Socket("without_arrow.Box.put"), "a", blob(FRAME))
-        call, deadline = Socket("without_arrow.relay").enqueue(blob(FRAME)), time.monotonic() + 60
-        while cause not in (shown := self.flowcli("workflow", "show", call.id)):
-            self.assertLess(time.monotonic(), deadline, shown)
+        call = Socket("without_arrow.relay").enqueue(blob(FRAME))
+        self.until(lambda: call.stalled)
+        self.assertIn(cause, self.flowcli("workflow", "show", call.id))
         self.assertFalse(call.done())
 
     @unittest.skipUnless(shutil.which("npm"), "SKIPPED: Node.js is not installed")

@@ -1,5 +1,6 @@
 """The Celery application that test_celery.py deploys. Its tasks record what happens in the directory SHOP_EVENTS."""
 
+import ctypes
 import os
 import signal
 import time
@@ -111,7 +112,10 @@ def sleeps(self, catch=False):
 @app.task(bind=True, acks_late=True, reject_on_worker_lost=True, time_limit=0.2)
 def stuck_in_c(self):
     record(f"began-{self.request.id}")
-    sum(range(10**15))
+    # PyDLL keeps the interpreter's lock, and no signal interrupts the wait for a mutex.
+    mutex = ctypes.create_string_buffer(128)
+    for _ in range(2):
+        ctypes.PyDLL(None).pthread_mutex_lock(mutex)
 
 
 @app.task(soft_time_limit=0.5)
