@@ -10,6 +10,8 @@ import (
 
 // Many projects derive their version from the tag, including in isolated builds.
 func TestABuildFindsTheTagOfItsCommit(t *testing.T) {
+	t.Parallel()
+	needPip(t)
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("SKIPPED: there is no git")
 	}

@@ -37,6 +37,8 @@ func (*asked) Defer(variables []string) []string { return variables }
 
 // Every build command is isolated if the node supports it.
 func TestBuildCommandsAreIsolated(t *testing.T) {
+	t.Parallel()
+	needPip(t)
 	a := &asked{}
 	s := newSource(t)
 	s.config.Separate = a
@@ -66,6 +68,8 @@ func TestContainerBuildsHaveLimits(t *testing.T) {
 
 // An isolated build cannot write to the checkout, but local requirements are built in place.
 func TestIsolatedBuildUsesACopyOfLocalRequirements(t *testing.T) {
+	t.Parallel()
+	needPip(t)
 	s := newSource(t)
 	s.config.Separate = &asked{}
 	r := newRepository(t, map[string]string{

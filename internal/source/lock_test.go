@@ -22,6 +22,7 @@ const buildIn = "FLOW_TEST_BUILD_IN"
 // TestWhatADeadProcessWasBuildingStaysLocked: what it had started goes on writing there.
 func TestWhatADeadProcessWasBuildingStaysLocked(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	if dir, from, again := strings.Cut(os.Getenv(buildIn), "\n"); again {
 		s, err := New(Config{Dir: dir, PipOnly: true})
 		if err == nil {

@@ -21,6 +21,8 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 	}
+	// Loading certificates doubles the time that Node.js takes to start, and no test uses them.
+	_ = os.Unsetenv("NODE_EXTRA_CA_CERTS")
 	os.Exit(m.Run())
 }
 
@@ -69,6 +71,7 @@ setup(name="plain", version="1", packages=find_packages("src"), package_dir={"":
 `
 
 func TestProjectOfPythonFilesIsReadyOffline(t *testing.T) {
+	needPip(t)
 	for name, settings := range map[string]map[string]string{
 		"told so":             {},
 		"nobody at the index": {"PIP_NO_INDEX": "", "PIP_INDEX_URL": "http://127.0.0.1:1/", "UV_OFFLINE": "", "UV_NO_INDEX": "", "UV_DEFAULT_INDEX": "http://127.0.0.1:1/", "UV_CACHE_DIR": t.TempDir()},
@@ -94,6 +97,7 @@ func TestProjectOfPythonFilesIsReadyOffline(t *testing.T) {
 
 func TestSetupThatFailsIsToldWithItsLastLines(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	r := newRepository(t, map[string]string{"m.py": "",
 		"setup.py": "from setuptools import setup\nfor i in range(100): print('line', i)\nraise RuntimeError('the compiler is missing')\n"})
 	s := newSource(t)
@@ -110,6 +114,7 @@ func TestSetupThatFailsIsToldWithItsLastLines(t *testing.T) {
 
 func TestProjectThatMustBeBuiltOfflineFails(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	r := newRepository(t, map[string]string{"m.py": "",
 		"setup.py": "from setuptools import setup, Extension\nsetup(name='x', ext_modules=[Extension('x', ['x.c'])])\n"})
 	if _, err := newSource(t).Prepare(context.Background(), r.processor("m"), nil); err == nil {
@@ -119,6 +124,7 @@ func TestProjectThatMustBeBuiltOfflineFails(t *testing.T) {
 
 func TestRequirementThatCannotBeFetchedIsTold(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	r := newRepository(t, map[string]string{"m.py": "", "needs.txt": "a-package-that-is-not-there==1\n"})
 	s := newSource(t)
 	for _, given := range []string{"needs.txt", "a-package-that-is-not-there==1"} {
@@ -134,6 +140,7 @@ func TestRequirementThatCannotBeFetchedIsTold(t *testing.T) {
 }
 
 func TestRequirementsAreInstalled(t *testing.T) {
+	needPip(t)
 	wheels := t.TempDir()
 	makeWheel(t, wheels)
 	t.Setenv("PIP_FIND_LINKS", wheels)
@@ -150,6 +157,7 @@ func TestRequirementsAreInstalled(t *testing.T) {
 
 func TestOwnPackageIsNotFetched(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	r := newRepository(t, map[string]string{"m.py": "import importlib.metadata as packages\n", "requirements.txt": "--no-index\nElasticCode>=0.1\n"})
 	e, err := newSource(t).Prepare(context.Background(), r.processor("m"), nil)
 	if err != nil {
@@ -239,9 +247,10 @@ func TestEnvironmentThatIsNotCompleteIsBuiltAgain(t *testing.T) {
 
 func TestBuildEndsWithItsContext(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	mark := filepath.Join(t.TempDir(), "mark")
-	r := newRepository(t, map[string]string{"m.py": "",
-		"setup.py": "import subprocess\nopen('" + mark + "', 'w').write('x')\nsubprocess.run(['sleep', '1000'])\n"})
+	r := newRepository(t, map[string]string{"m.py": "", "pyproject.toml": ownBackend,
+		"backend.py": "import subprocess\nopen('" + mark + "', 'w').write('x')\nsubprocess.run(['sleep', '1000'])\n"})
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	done := make(chan error, 1)

@@ -42,6 +42,7 @@ func TestDependenciesInTheCheckoutAreInstalledFromThere(t *testing.T) {
 // The tests run without an index, so the install fails if the member is looked up there.
 func TestPackageFindsItsWorkspaceMember(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	files := map[string]string{
 		"pyproject.toml":   "[tool.uv.workspace]\nmembers = ['*']\n[tool.uv.sources]\nhelper = {workspace = true}\n",
 		"shop/shop.py":     "import helper\n",

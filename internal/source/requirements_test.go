@@ -61,6 +61,7 @@ def build_wheel(directory, config_settings=None, metadata_directory=None):
 // Two repositories have a directory with the same name.
 func TestLocalRequirementsAreNotSharedBetweenRepositories(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	s := newSource(t)
 	for name, of := range map[string]struct{ file, given string }{
 		"in a file":    {"libs/helper\n", ""},

@@ -21,6 +21,7 @@ func provideSecrets(s *Source, value string) {
 
 func TestPrivatePythonPackagesNeedTheSecret(t *testing.T) {
 	t.Parallel()
+	needPip(t)
 	s, private := newSource(t), t.TempDir()
 	makeWheel(t, private)
 	provideSecrets(s, private)

@@ -94,6 +94,9 @@ func shapes() map[string]shape {
 func TestEveryShapeOfARepositoryRuns(t *testing.T) {
 	wheels := t.TempDir()
 	makeWheel(t, wheels)
+	if _, err := os.Stat("testdata/packer.py"); err != nil { // Go's test cache does not see what Python reads
+		t.Fatal(err)
+	}
 	if out, err := exec.Command("python3", "testdata/packer.py", wheels).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -111,6 +114,9 @@ func TestEveryShapeOfARepositoryRuns(t *testing.T) {
 			t.Parallel()
 			if _, configured := c.files["pyproject.toml"]; testing.Short() && name != "hatchling" && (configured || c.files["setup.py"] != "") {
 				t.Skip("it builds a package, which takes seconds each; hatchling stands for the others")
+			}
+			if c.files["requirements.txt"]+c.files["pyproject.toml"]+c.files["setup.py"] != "" {
+				needPip(t)
 			}
 			r := newRepository(t, c.files)
 			if c.change != nil {

@@ -44,6 +44,7 @@ func writeWheel(t *testing.T, dir, name, version string, files map[string]string
 // The folder has versions 1 and 2 of the package little.
 func sourceWithWheels(t *testing.T) (s *Source, wheels string) {
 	t.Helper()
+	needPip(t)
 	if _, err := exec.LookPath("uv"); err == nil {
 		t.Skip("SKIPPED: the uv on PATH would be used instead of the node's own copy")
 	}
