@@ -63,6 +63,13 @@ func TestAnchorsFollowHeadings(t *testing.T) {
 
 // TestLinksResolve checks each link to a page, a section or a folder.
 func TestLinksResolve(t *testing.T) {
+	parsed := map[string][]string{}
+	anchorsOf := func(page string) []string {
+		if parsed[page] == nil {
+			parsed[page] = anchors(prose(t, page))
+		}
+		return parsed[page]
+	}
 	for _, page := range documents(t) {
 		for _, found := range link.FindAllStringSubmatch(prose(t, page), -1) {
 			file, anchor := found[1], found[2]
@@ -75,7 +82,7 @@ func TestLinksResolve(t *testing.T) {
 			}
 			if _, err := os.Stat(target); err != nil {
 				t.Errorf("%s links to %s, which is not there", page, file)
-			} else if anchor != "" && filepath.Ext(target) == ".md" && !slices.Contains(anchors(prose(t, target)), anchor) {
+			} else if anchor != "" && filepath.Ext(target) == ".md" && !slices.Contains(anchorsOf(target), anchor) {
 				t.Errorf("%s links to %s#%s, but that page has no such heading", page, file, anchor)
 			}
 		}

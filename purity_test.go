@@ -54,19 +54,25 @@ func TestPurePackagesArePure(t *testing.T) {
 	if len(checked) == 0 {
 		t.Fatal("no pure package was found")
 	}
+	imports := importerOf(exports)
 	for _, p := range checked {
 		var files []string
 		for _, name := range p.GoFiles {
 			files = append(files, filepath.Join(p.Dir, name))
 		}
-		for _, message := range impurities(t, p.ImportPath, files, exports) {
+		for _, message := range impurities(t, p.ImportPath, files, imports) {
 			t.Error(message)
 		}
 	}
 }
 
+// importerOf returns an importer that reads each file of export data once.
+func importerOf(exports map[string]string) types.Importer {
+	return importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })
+}
+
 // impurities parses and type-checks files and says what in them is not pure.
-func impurities(t *testing.T, importPath string, files []string, exports map[string]string) []string {
+func impurities(t *testing.T, importPath string, files []string, imports types.Importer) []string {
 	t.Helper()
 	fset := token.NewFileSet()
 	var parsed []*ast.File
@@ -77,9 +83,8 @@ func impurities(t *testing.T, importPath string, files []string, exports map[str
 		}
 		parsed = append(parsed, file)
 	}
-	lookup := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
 	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}, Uses: map[*ast.Ident]types.Object{}}
-	config := types.Config{Importer: importer.ForCompiler(fset, "gc", lookup)}
+	config := types.Config{Importer: imports}
 	if _, err := config.Check(importPath, fset, parsed, info); err != nil {
 		t.Fatalf("type-check %s: %v", importPath, err)
 	}
@@ -235,7 +240,7 @@ func TestImpuritiesAreFound(t *testing.T) {
 		if err := os.WriteFile(file, []byte("package code; "+test.code), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		found := strings.Join(impurities(t, "code", []string{file}, exports), "\n")
+		found := strings.Join(impurities(t, "code", []string{file}, importerOf(exports)), "\n")
 		if test.want == "" && found != "" || !strings.Contains(found, test.want) {
 			t.Errorf("%s\nfound: %q\nwant: %q", test.code, found, test.want)
 		}
