@@ -92,7 +92,7 @@ func (b *blobLedger) size() int {
 
 // fill submits calls until ctx ends.
 func (b *blobLedger) fill(ctx context.Context, c *client.Client) {
-	for ; ctx.Err() == nil; rest(ctx, 50*time.Millisecond) {
+	for ; ctx.Err() == nil; rest(ctx, Sized(400*time.Millisecond, 50*time.Millisecond)) {
 		data := make([]byte, 40_000+b.size()%3*600_000)
 		rand.Read(data)
 		upload, err := c.Upload(ctx, bytes.NewReader(data))

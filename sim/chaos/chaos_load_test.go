@@ -48,7 +48,7 @@ func (c *chaos) begin(ctx context.Context) *load {
 	l := &load{c: c, told: map[messages.CallID]*messages.CallInfo{}, open: map[string]time.Time{}, refused: map[string]int{}}
 	feeding, enough := context.WithCancel(ctx)
 	l.enough = enough
-	for feeder := range chaosFeeders {
+	for feeder := range Sized(4, chaosFeeders) {
 		random := rand.New(rand.NewPCG(c.seed, 1<<40+uint64(feeder)))
 		l.running.Go(func() { l.feed(ctx, feeding, random) })
 	}

@@ -59,7 +59,23 @@ func Eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), Soon)
 	defer cancel()
-	if err := Until(ctx, what, holds); err != nil {
+	if err := Poll(ctx, what, holds); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// Poll is like Until, but pauses for longer after a slow check. Otherwise, a check that runs flowcli
+// would keep a CPU busy.
+func Poll(ctx context.Context, what string, holds func() bool) error {
+	const longestPause = 400 * time.Millisecond
+	var next time.Time
+	return Until(ctx, what, func() bool {
+		began := time.Now()
+		if began.Before(next) {
+			return false
+		}
+		done := holds()
+		next = time.Now().Add(min(4*time.Since(began), longestPause))
+		return done
+	})
 }

@@ -52,7 +52,7 @@ func (l *Lab) Until(what string, limit time.Duration, holds func() bool) {
 	l.T.Helper()
 	ctx, cancel := context.WithTimeout(l.T.Context(), limit)
 	defer cancel()
-	if err := Until(ctx, what, holds); err != nil {
+	if err := Poll(ctx, what, holds); err != nil {
 		l.T.Fatal(err)
 	}
 }
@@ -150,7 +150,7 @@ func (l *Lab) AwaitProcessor(name, status string) *messages.Object {
 	ctx, cancel := context.WithTimeout(l.T.Context(), Soon)
 	defer cancel()
 	var o *messages.Object
-	if err := Until(ctx, "processor "+name+" to be "+status, func() bool {
+	if err := Poll(ctx, "processor "+name+" to be "+status, func() bool {
 		r, err := l.Client.Get(l.T.Context(), messages.Kind_KIND_PROCESSOR, name)
 		if err != nil {
 			l.T.Fatal(err)

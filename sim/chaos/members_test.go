@@ -82,7 +82,6 @@ func TestRollingRestartIsNotNoticed(t *testing.T) {
 
 // TestWipedNodeJoinsAsANewOne under its old name, and nothing is lost with it.
 func TestWipedNodeJoinsAsANewOne(t *testing.T) {
-	drill(t)
 	w, repository := started(t, 3)
 	quickstart(t, w, repository)
 	ledger, end := driven(t, w, 8)
@@ -172,7 +171,6 @@ func mustStart(t *testing.T, n int, flags ...string) *Network {
 // TestNodesFindEachOtherWithoutTheOneTheyJoined: both were told to join the
 // founder, which is gone.
 func TestNodesFindEachOtherWithoutTheOneTheyJoined(t *testing.T) {
-	drill(t)
 	w := mustStart(t, 3)
 	for _, n := range w.Nodes {
 		n.Kill()

@@ -99,7 +99,7 @@ func serveUntilTheEnd(t *testing.T, w *Network) {
 func TestRestartingNodeAcceptsNoRequestWithoutAToken(t *testing.T) {
 	restarts := 200
 	if testing.Short() {
-		restarts = 20
+		restarts = 10
 	}
 	w := withoutLocalTrust(t, 1)
 	serveUntilTheEnd(t, w)

@@ -75,7 +75,6 @@ func portable(command string) []string {
 }
 
 func TestRunbookOfCopiedDirectories(t *testing.T) {
-	drill(t)
 	w, repository := started(t, 3)
 	quickstart(t, w, repository)
 	ledger, end := driven(t, w, 2)

@@ -12,7 +12,6 @@ import (
 
 // The test drops everything, then restores the objects and finally the whole network.
 func TestRestoreRunbooks(t *testing.T) {
-	drill(t)
 	w, repository := started(t, 1)
 	quickstart(t, w, repository)
 	backups, n := t.TempDir(), w.Nodes[0]
@@ -48,7 +47,6 @@ func TestRestoreRunbooks(t *testing.T) {
 }
 
 func TestDamagedBackupRestoresNothing(t *testing.T) {
-	drill(t)
 	w, _ := started(t, 1)
 	file, data := filepath.Join(t.TempDir(), "flow.flowbak"), filepath.Join(t.TempDir(), "data")
 	steps := runbook(t, "backup.md#Back up and restore a network", "/backup/flow.flowbak", file, "/var/lib/flow", data)

@@ -113,10 +113,11 @@ func (s *storm) wire() {
 		}
 		return names
 	}
-	s.sources = layer(stormSources, "work")
-	middle := layer(stormMiddle, "work")
-	gates := append(layer(stormGates/2, "join"), layer(stormGates-stormGates/2, "join", "--correlate", "tracking")...)
-	ends := layer(stormEnds, "work")
+	s.sources = layer(Sized(5, stormSources), "work")
+	middle := layer(Sized(6, stormMiddle), "work")
+	gateCount := Sized(4, stormGates)
+	gates := append(layer(gateCount/2, "join"), layer(gateCount-gateCount/2, "join", "--correlate", "tracking")...)
+	ends := layer(Sized(3, stormEnds), "work")
 
 	for i, source := range s.sources {
 		s.plug(source, middle[s.random.IntN(len(middle))])

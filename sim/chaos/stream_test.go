@@ -19,7 +19,6 @@ import (
 // node, and one to another: each call is answered once, with its own result, and
 // exists once.
 func TestStreamsSurviveTheirLeader(t *testing.T) {
-	drill(t)
 	const each = 800
 	l := newLab(t, 3, "--cpus", "2")
 	l.processor("many", "--concurrency", "4")

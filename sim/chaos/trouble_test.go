@@ -13,7 +13,6 @@ import (
 
 // The test causes each problem in trouble.md and runs the page's commands.
 func TestRunbooksOfCalls(t *testing.T) {
-	drill(t)
 	l := newLab(t, 1, "--cpus", "2")
 	l.processor("etl")
 	hangs := l.running(l.socket("etl", "hang"), "")
@@ -83,7 +82,6 @@ func TestRunbookOfASlowDisk(t *testing.T) {
 // The test stops two nodes. Later it rolls one disk back to that time, while the only other node
 // with the newer calls is down.
 func TestRunbooksOfAMissingMajority(t *testing.T) {
-	drill(t)
 	w, repository := started(t, 3)
 	quickstart(t, w, repository)
 	stays, knows, rolled := w.Nodes[0], w.Nodes[1], w.Nodes[2]
@@ -116,7 +114,6 @@ func TestRunbooksOfAMissingMajority(t *testing.T) {
 }
 
 func TestRunbookOfCertificates(t *testing.T) {
-	drill(t)
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	w, _ := started(t, 1)
 	n := w.Nodes[0]

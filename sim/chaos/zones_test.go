@@ -192,7 +192,6 @@ func awaitEven(t *testing.T, w *Network) {
 
 // The test deletes all replicas of partition 2 while a workflow in partition 1 waits for a step there.
 func TestRunbookOfALostPartition(t *testing.T) {
-	drill(t)
 	w, repository := started(t, 2)
 	a, b := w.Nodes[0], w.Nodes[1]
 	quickstart(t, w, repository)

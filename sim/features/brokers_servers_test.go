@@ -126,8 +126,10 @@ func (l *sourceLab) startKafka() *brokerServer {
 		"offsets.topic.replication.factor=1", "offsets.topic.num.partitions=1", "auto.create.topics.enable=false", "log.cleaner.dedupe.buffer.size=2000000",
 		"broker.session.timeout.ms=4000", "broker.heartbeat.interval.ms=500",
 	}, "\n"))
+	// These flags shorten the start, which takes most of the broker's CPU time.
 	java := func(args ...string) *exec.Cmd {
-		return exec.Command("java", append([]string{"-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", s.installed("kafka/*")}, args...)...)
+		return exec.Command("java", append([]string{"-Xms512m", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:MetaspaceSize=128m",
+			"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-XX:-UsePerfData", "-cp", s.installed("kafka/*")}, args...)...)
 	}
 	format := java("kafka.tools.StorageTool", "format", "-t", "Zmxvdy10ZXN0LWthZmthMQ", "-c", settings, "--add-scram", "SCRAM-SHA-512=[name=flow,password="+brokerPassword+"]")
 	if out, err := format.CombinedOutput(); err != nil {
@@ -158,7 +160,9 @@ func (l *sourceLab) startRabbitMQ() *brokerServer {
 		c.Env = []string{"PATH=" + s.installed("programs/bin") + ":" + os.Getenv("PATH"), "HOME=" + s.dir, "LANG=C.UTF-8",
 			"ERL_EPMD_ADDRESS=" + loopback, fmt.Sprint("ERL_EPMD_PORT=", names.port), fmt.Sprint("RABBITMQ_DIST_PORT=", s.port+2), "RABBITMQ_NODENAME=flow@localhost",
 			"RABBITMQ_CONFIG_FILE=" + settings, "RABBITMQ_MNESIA_BASE=" + filepath.Join(s.dir, "data"), "RABBITMQ_LOG_BASE=" + s.dir, "RABBITMQ_LOGS=-",
-			"RABBITMQ_ENABLED_PLUGINS_FILE=" + filepath.Join(s.dir, "plugins"), "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none +sbwtdcpu none +sbwtdio none"}
+			"RABBITMQ_ENABLED_PLUGINS_FILE=" + filepath.Join(s.dir, "plugins"),
+			// By default, Erlang has a scheduler bound to each CPU, and tables for a million processes.
+			"RABBITMQ_SERVER_ERL_ARGS=+pc unicode +S 1:1 +SDcpu 1:1 +SDio 2 +P 32768 +Q 4096 +sbwt none +sbwtdcpu none +sbwtdio none"}
 		return c
 	}
 	s.start()

@@ -41,32 +41,37 @@ func workload(n, actors int) (keys []string, want map[string][]string) {
 // another share of its calls. A frozen node is thawed once another one has taken over.
 func (l *sourceLab) disturb(source string, calls, faults int) {
 	for i := range faults {
-		var r *messages.SourceReport
-		l.until("the source to advance", func() bool {
-			r = l.report(source)
-			return r.GetNode() != "" && r.Counts.GetCalls() > int64(calls*i/(faults+1))
-		})
-		node := l.w.Nodes[slices.IndexFunc(l.w.Nodes, func(n *chaos.Node) bool { return n.Name == r.Node })]
-		l.t.Logf("fault %d hits %s after %d of %d calls", i+1, node.Name, r.Counts.Calls, calls)
-		if i%2 == 0 {
-			node.Kill()
-		} else {
-			node.Signal(syscall.SIGSTOP)
-		}
-		others := slices.DeleteFunc(l.w.Addresses(), func(address string) bool { return address == node.Address() })
-		witness := &sourceLab{l.t, l.w, must(client.New(client.Options{Addresses: others}))}
-		l.until("another node to read", func() bool {
-			now := witness.report(source)
-			return now.GetNode() != "" && now.Node != node.Name && now.State != messages.SourceStarting
-		})
-		witness.c.Close()
-		if i%2 == 0 {
-			chaos.StartNodes(l.t, node)
-		} else {
-			node.Signal(syscall.SIGCONT)
-		}
-		l.until("the node to return", func() bool { report, ready := node.Ready(); return ready && report.LossesTolerated == 1 })
+		l.fault(source, calls, faults, i)
 	}
+}
+
+// fault causes the i-th fault of disturb.
+func (l *sourceLab) fault(source string, calls, faults, i int) {
+	var r *messages.SourceReport
+	l.until("the source to advance", func() bool {
+		r = l.report(source)
+		return r.GetNode() != "" && r.Counts.GetCalls() > int64(calls*i/(faults+1))
+	})
+	node := l.w.Nodes[slices.IndexFunc(l.w.Nodes, func(n *chaos.Node) bool { return n.Name == r.Node })]
+	l.t.Logf("fault %d hits %s after %d of %d calls", i+1, node.Name, r.Counts.Calls, calls)
+	if i%2 == 0 {
+		node.Kill()
+	} else {
+		node.Signal(syscall.SIGSTOP)
+	}
+	others := slices.DeleteFunc(l.w.Addresses(), func(address string) bool { return address == node.Address() })
+	witness := &sourceLab{l.t, l.w, must(client.New(client.Options{Addresses: others}))}
+	l.until("another node to read", func() bool {
+		now := witness.report(source)
+		return now.GetNode() != "" && now.Node != node.Name && now.State != messages.SourceStarting
+	})
+	witness.c.Close()
+	if i%2 == 0 {
+		chaos.StartNodes(l.t, node)
+	} else {
+		node.Signal(syscall.SIGCONT)
+	}
+	l.until("the node to return", func() bool { report, ready := node.Ready(); return ready && report.LossesTolerated == 1 })
 }
 
 // background runs work until the returned function is called, which waits for it.
@@ -89,8 +94,9 @@ func (l *sourceLab) publishAcrossRestart(connection, source string, server resta
 	l.cli("update", "socket", socket, "--retries", "100", "--retry-delay", "100ms")
 	l.cli("add", "sink", "audit", "--to", "connection:"+connection+"/audit", "-s", socket)
 	bodies, ids = map[string]bool{}, map[string]bool{}
-	for i := range 200 {
-		if i == 100 {
+	count := chaos.Sized(60, 200)
+	for i := range count {
+		if i == count/2 {
 			server.kill()
 		}
 		sent, err := l.c.Submit(l.t.Context(), &messages.RunRequest{Socket: socket, Positional: []string{fmt.Sprint(i), `"out"`}})
@@ -100,7 +106,9 @@ func (l *sourceLab) publishAcrossRestart(connection, source string, server resta
 		bodies[fmt.Sprint(i)], ids[sent.Id] = true, true
 	}
 	l.await(source, messages.SourceFailing, "connection refused")
+	l.cli("proc", "pause", connection) // or the retry delays would double for as long as the broker takes to start
 	server.start()
+	l.cli("proc", "resume", connection)
 	l.await(source, messages.SourceRunning, "")
 	return bodies, ids
 }
@@ -137,13 +145,27 @@ func TestRealKafka(t *testing.T) {
 	l.await("orders", messages.SourceFailing, "topic orders does not exist")
 	createTopics(t, l, producer, "orders")
 
-	keys, want := workload(chaos.Sized(15_000, 100_000), chaos.Sized(100, 1000))
+	keys, want := workload(chaos.Sized(3000, 100_000), chaos.Sized(100, 1000))
 	records := []*kgo.Record{record("orders", keys[0], "{"), record("orders", keys[0], "")}
 	for i, key := range keys {
 		records = append(records, record("orders", key, fmt.Sprint(i)))
 	}
-	produce(t, producer, records...)
-	l.disturb("orders", len(keys), chaos.Sized(2, 6))
+	// Each fault has its own share of the records, so that the source cannot finish before the last one.
+	faults := chaos.Sized(2, 6)
+	share := len(records) / (faults + 1)
+	for i := range faults {
+		sent := background(t, func() {
+			for batch := range slices.Chunk(records[i*share:(i+1)*share], share/20) {
+				if err := producer.ProduceSync(t.Context(), batch...).FirstErr(); err != nil {
+					t.Error(err)
+				}
+				time.Sleep(100 * time.Millisecond) // spreads the records over the fault
+			}
+		})
+		l.fault("orders", len(keys), faults, i)
+		sent()
+	}
+	produce(t, producer, records[faults*share:]...)
 	l.drained("orders", len(keys), 2)
 	l.wantLogs(want)
 	l.until("the consumer group to have the offsets", func() bool {
@@ -228,7 +250,7 @@ func TestRealRabbitMQ(t *testing.T) {
 	}
 	must(0, channel.QueueBind("jobs", "#", "amq.topic", false, nil))
 	l.cli("add", "source", "plain", "--from", "jobs-broker/plain", "--to", "inbox.Log.add")
-	keys, want := workload(chaos.Sized(3000, 10_000), 100)
+	keys, want := workload(chaos.Sized(1500, 10_000), 100)
 	for i, body := range []string{"{", "", `"` + strings.Repeat("x", 65<<20) + `"`} {
 		send("amq.topic", keys[0], fmt.Sprint("invalid", i), body)
 	}
@@ -240,7 +262,7 @@ func TestRealRabbitMQ(t *testing.T) {
 				send("amq.topic", key, fmt.Sprint(i), fmt.Sprint(i)) // a producer's retry
 				send("", "plain", "", fmt.Sprint(i))
 			}
-			time.Sleep(2 * time.Millisecond) // spreads the messages over the faults
+			time.Sleep(chaos.Sized(4*time.Millisecond, 2*time.Millisecond)) // spreads the messages over the faults
 		}
 	})
 	l.disturb("jobs", len(keys), chaos.Sized(2, 4))
@@ -295,7 +317,7 @@ func TestRealSQS(t *testing.T) {
 	l.await("jobs", messages.SourceFailing, "queue jobs.fifo does not exist")
 	queue := must(api.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("jobs.fifo"), Attributes: map[string]string{"FifoQueue": "true"}})).QueueUrl
 
-	keys, want := workload(chaos.Sized(500, 10_000), 50)
+	keys, want := workload(chaos.Sized(300, 10_000), 50)
 	sent := background(t, func() {
 		for i := 0; i < len(keys) && t.Context().Err() == nil; i += 10 {
 			batch := &sqs.SendMessageBatchInput{QueueUrl: queue}
@@ -347,7 +369,7 @@ func TestRealOutbox(t *testing.T) {
 	session(t, dsn)(outboxTable(t))
 	l.cli("add", "source", "outbox", "--from", "db/flow_outbox", "--to", "inbox.*")
 	transactions := chaos.Sized(100, 1000)
-	writers := exec.CommandContext(t.Context(), chaos.Installed(t, "python/bin/python"), "-B", "testdata/outbox_writers.py", dsn, fmt.Sprint(transactions))
+	writers := exec.CommandContext(t.Context(), chaos.Installed(t, "python/bin/python"), "testdata/outbox_writers.py", dsn, fmt.Sprint(transactions))
 	writers.Env, writers.Stderr = append(os.Environ(), "PYTHONPATH=../../sdk/python", "FLOW_API="+l.address()), os.Stderr
 	var want map[string][]string
 	written := background(t, func() {

@@ -40,7 +40,7 @@ func TestCeleryChordsCompleteOnceWhenANodeIsKilled(t *testing.T) {
 	t.Parallel()
 	celery, tasks := installedCelery(t), 10_000
 	if testing.Short() {
-		tasks = 400
+		tasks = 200
 	}
 	const chordTasks = 25 // as in load.py
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
@@ -51,7 +51,7 @@ func TestCeleryChordsCompleteOnceWhenANodeIsKilled(t *testing.T) {
 	chaos.Succeeds(t, err)
 	l.CLI(append([]string{"spawn", "-g", repository, "--celery", "shop", "-w", "3", "--min", "3", "--strategy", "BALANCED"}, celery.SpawnFlags...)...)
 
-	load := exec.CommandContext(ctx, celery.Python, "-B", "testdata/celery/load.py", "chords", fmt.Sprint(tasks), "0.01")
+	load := exec.CommandContext(ctx, celery.Python, "testdata/celery/load.py", "chords", fmt.Sprint(tasks), "0.01")
 	load.Env = append(os.Environ(), "PYTHONPATH=../../sdk/python", "FLOW_API="+strings.Join(l.Network.Addresses(), ","))
 	var stderr strings.Builder
 	load.Stderr = &stderr

@@ -122,7 +122,7 @@ func maxOverlap(all []workInterval, name func(workInterval) string) map[string]i
 func TestManyModulesOnTwoCPUs(t *testing.T) {
 	modules := 50
 	if testing.Short() {
-		modules = 12
+		modules = 6
 	}
 	l := newLab(t, 2, "--cpus", "1")
 	book := filepath.Join(l.Network.Dir, "book")

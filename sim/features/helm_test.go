@@ -219,7 +219,7 @@ func (r *helmRelease) until(what string, done func() (string, bool)) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), 5*soon)
 	defer cancel()
 	var last string
-	if err := chaos.Until(ctx, what, func() (ok bool) { last, ok = done(); return ok }); err != nil {
+	if err := chaos.Poll(ctx, what, func() (ok bool) { last, ok = done(); return ok }); err != nil {
 		r.t.Fatalf("%v: %s", err, last)
 	}
 }

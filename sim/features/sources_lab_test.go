@@ -100,7 +100,7 @@ func (l *sourceLab) until(what string, holds func() bool) {
 		ctx, cancel = context.WithTimeout(ctx, 2*soon)
 		defer cancel()
 	}
-	if err := chaos.Until(ctx, what, holds); err != nil {
+	if err := chaos.Poll(ctx, what, holds); err != nil {
 		l.t.Fatalf("%v\n%s%s", err, l.cli("ls", "sources"), l.cli("ls", "sinks"))
 	}
 }

@@ -122,7 +122,7 @@ func newPageShell(t *testing.T) *pageShell {
 	chaos.Succeeds(t, os.Symlink(string(python), filepath.Join(home, "bin/python3")))
 	bash.Env = append(bash.Env,
 		"HOME="+home, "XDG_RUNTIME_DIR="+home+"/run", "PATH="+home+"/bin:"+os.Getenv("PATH"),
-		"PYTHONPATH="+clone+"/sdk/python", "PYTHONDONTWRITEBYTECODE=1",
+		"PYTHONPATH="+clone+"/sdk/python",
 		"GIT_AUTHOR_NAME=you", "GIT_AUTHOR_EMAIL=you@example.invalid",
 		"GIT_COMMITTER_NAME=you", "GIT_COMMITTER_EMAIL=you@example.invalid")
 	// The nodes are background jobs in the shell's process group.
@@ -138,7 +138,7 @@ func newPageShell(t *testing.T) *pageShell {
 		_ = bash.Wait() // it was killed
 		ctx, cancel := context.WithTimeout(context.Background(), soon)
 		defer cancel()
-		if err := chaos.Until(ctx, "the nodes and workers to exit", func() bool { return len(chaos.Below(home)) == 0 }); err != nil {
+		if err := chaos.Poll(ctx, "the nodes and workers to exit", func() bool { return len(chaos.Below(home)) == 0 }); err != nil {
 			t.Error(err)
 		}
 		if log, err := os.ReadFile(filepath.Join(home, "nodes.log")); err == nil && t.Failed() {
@@ -161,18 +161,18 @@ func (s *pageShell) follow(command, shown string) {
 		s.api = cmp.Or(s.api, fmt.Sprintf("%s:%d", loopback, port))
 		s.check(fmt.Sprintf("FLOW_PORT=%d >>~/nodes.log 2>&1 %s", port, command), shown)
 		node := &chaos.Node{Host: loopback, Port: port}
-		chaos.Succeeds(s.t, chaos.Until(ctx, "the node to be ready", func() bool { _, ready := node.Ready(); return ready }))
+		chaos.Succeeds(s.t, chaos.Poll(ctx, "the node to be ready", func() bool { _, ready := node.Ready(); return ready }))
 		// A new network is ready just before it gets its feature level.
-		chaos.Succeeds(s.t, chaos.Until(ctx, "the feature level to rise", func() bool { return chaos.NetworkOf(s.t, node).FeatureLevel == messages.FeatureLevel }))
+		chaos.Succeeds(s.t, chaos.Poll(ctx, "the feature level to rise", func() bool { return chaos.NetworkOf(s.t, node).FeatureLevel == messages.FeatureLevel }))
 	case command == "flowcli dev &", command == "flowcli dev --replace &":
 		s.check(": >~/dev.log; >~/dev.log 2>&1 command "+command, shown) // not the shell function, so that $! is flowcli
 		var output string
-		if err := chaos.Until(ctx, "the first deployment", func() bool { output, _ = s.run("cat ~/dev.log"); return strings.Contains(output, "Watching") }); err != nil {
+		if err := chaos.Poll(ctx, "the first deployment", func() bool { output, _ = s.run("cat ~/dev.log"); return strings.Contains(output, "Watching") }); err != nil {
 			s.t.Fatalf("%s: %v\n%s", command, err, output)
 		}
 	case command == "flowcli status", command == "flowcli explain processor orders", strings.HasPrefix(command, `flowcli sql "select result`): // The pages tell the reader to wait.
 		var output string
-		if err := chaos.Until(ctx, "the shown output", func() bool { output, _ = s.run(command); return containsShown(output, shown) }); err != nil {
+		if err := chaos.Poll(ctx, "the shown output", func() bool { output, _ = s.run(command); return containsShown(output, shown) }); err != nil {
 			s.t.Fatalf("%s: %v\n%s", command, err, output)
 		}
 	default:

@@ -33,7 +33,7 @@ func TestPythonGoAndYAMLWorkflowsAgree(t *testing.T) {
 		l.fromYAML()
 	})
 	t.Run("three nodes, one of them killed", func(t *testing.T) {
-		const rounds = 8
+		rounds := chaos.Sized(3, 8)
 		l := newLab(t, 3)
 		l.CLI("spawn", "-g", l.Repository, "-m", chaos.Sample, "--concurrency", "3")
 		var forms sync.WaitGroup
@@ -59,7 +59,7 @@ func TestPythonGoAndYAMLWorkflowsAgree(t *testing.T) {
 
 func (l *lab) fromPython() {
 	c := exec.Command("python3", "../../examples/workflows/nested.py")
-	c.Env = append(os.Environ(), "PYTHONPATH=../../sdk/python", "PYTHONDONTWRITEBYTECODE=1", "FLOW_API="+strings.Join(l.Network.Addresses(), ","))
+	c.Env = append(os.Environ(), "PYTHONPATH=../../sdk/python", "FLOW_API="+strings.Join(l.Network.Addresses(), ","))
 	if text, err := c.CombinedOutput(); err != nil || string(text) != nestedLines {
 		l.T.Errorf("Python: %v\n%s\nshould be\n%s", err, text, nestedLines)
 	}

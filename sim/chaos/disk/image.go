@@ -45,6 +45,7 @@ type synced struct {
 	at      uint64 // orders syncs of the same file by their beginning
 	mode    fs.FileMode
 	content []byte           // of a file; a link's target
+	size    int64            // of a file, including any hole after content
 	names   map[string]named // of a directory
 }
 
@@ -122,7 +123,7 @@ func (m *Image) read(handle, path string) (*synced, error) {
 		target, err = os.Readlink(path)
 		s.content = []byte(target)
 	case s.mode.IsRegular():
-		s.content, err = content(handle)
+		s.content, s.size, err = content(handle)
 	default:
 		return nil, nil
 	}
@@ -149,37 +150,38 @@ func list(dir string) (map[string]named, error) {
 
 // content reads a file without its holes, of which logs that are laid out in
 // advance have many.
-func content(path string) ([]byte, error) {
+func content(path string) (b []byte, size int64, err error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	b := make([]byte, info.Size())
+	size = info.Size()
 	const seekData, seekHole = 3, 4
-	for at := int64(0); at < int64(len(b)); {
+	for at := int64(0); at < size; {
 		from, err := f.Seek(at, seekData)
 		if err != nil {
 			break // no data any more
 		}
 		to, err := f.Seek(from, seekHole)
 		if err != nil {
-			to = int64(len(b))
+			to = size
 		}
-		to = min(to, int64(len(b)))
+		to = min(to, size)
 		if from >= to {
 			break
 		}
+		b = append(b, make([]byte, to-at)...)
 		if _, err := f.ReadAt(b[from:to], from); err != nil && err != io.EOF {
-			return nil, err
+			return nil, 0, err
 		}
 		at = to
 	}
-	return b, nil
+	return b, size, nil
 }
 
 func (m *Image) commit(all []*synced) {
@@ -219,7 +221,12 @@ func (m *Image) write(to string, n named) error {
 	}
 	switch {
 	case n.mode.IsRegular():
-		return os.WriteFile(to, s.content, n.mode.Perm())
+		f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, n.mode.Perm())
+		if err != nil {
+			return err
+		}
+		_, err = f.Write(s.content)
+		return errors.Join(err, f.Truncate(s.size), f.Close())
 	case n.mode&fs.ModeSymlink != 0:
 		return os.Symlink(string(s.content), to)
 	case !n.mode.IsDir():
