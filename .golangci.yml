@@ -10,12 +10,16 @@ linters:
     errorlint:
       errorf: false
     staticcheck:
-      checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1008]
+      # SA5011 reports false positives after t.Fatal, and newer versions of staticcheck have removed it.
+      checks: [all, -SA5011, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1008]
   exclusions:
     generated: lax
     rules:
       - text: Close. is not checked
         linters: [errcheck]
+      # On other systems, starting a worker always fails.
+      - path: internal/worker/launcher\.go
+        text: SA4023
       - path: _test\.go
         linters: [errcheck, bodyclose, misspell]
 issues:

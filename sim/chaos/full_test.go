@@ -182,7 +182,7 @@ func TestDroppedRecordsFreeAFullDisk(t *testing.T) {
 			succeeds(t, Until(minute, "a third of the disk to be free", func() bool {
 				var s syscall.Statfs_t
 				succeeds(t, syscall.Statfs(mount, &s))
-				return int64(s.Bavail)*int64(s.Bsize) > smallDisk/3
+				return s.Bavail*uint64(s.Bsize) > smallDisk/3
 			}))
 			succeeds(t, Until(minute, "a call to be accepted", func() bool { return run() == nil }))
 			if w.Nodes[0].PID() != pid {

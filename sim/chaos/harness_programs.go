@@ -35,7 +35,7 @@ func absolute(t testing.TB, path string) string {
 	return path
 }
 
-// Installed returns a path in bin/env, where `make test` and `make check` install other programs.
+// Installed returns a path in bin/env, where `make check` installs other programs.
 func Installed(t testing.TB, path string) string {
 	t.Helper()
 	return absolute(t, filepath.Join(builtDir, "env", path))

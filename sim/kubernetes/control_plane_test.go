@@ -28,7 +28,7 @@ import (
 )
 
 const (
-	programs = "../../bin/kubernetes/bin/"
+	programs = "../../bin/env/programs/bin/"
 	loopback = "127.0.0.1"
 	// timeout only ends a test that is stuck.
 	timeout = 3 * time.Minute

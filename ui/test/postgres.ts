@@ -10,7 +10,7 @@ const password = "only-for-tests";
 /** programs returns the folder of PostgreSQL's programs. It prefers Debian's package to the copy that `make editor-test` installs. */
 function programs(): string {
   const debian = "/usr/lib/postgresql";
-  const folders = [...(existsSync(debian) ? readdirSync(debian) : []).map((version) => join(debian, version, "bin")), join(binaries, "postgres/bin")];
+  const folders = [...(existsSync(debian) ? readdirSync(debian) : []).map((version) => join(debian, version, "bin")), join(binaries, "env/programs/bin")];
   const found = folders.find((folder) => existsSync(join(folder, "initdb")));
   if (!found) throw new Error("PostgreSQL is not installed: run `make editor-test`");
   return found;

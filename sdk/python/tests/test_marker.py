@@ -11,7 +11,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 SDK = Path(__file__).resolve().parents[1]
-INSTALLED = SDK.parents[1] / "bin/pytest/bin/pytest"
+INSTALLED = SDK.parents[1] / "bin/env/basic/bin/pytest"
 PYTHON = INSTALLED.with_name("python") if INSTALLED.exists() else importlib.util.find_spec("pytest") and sys.executable
 
 TESTS = """
@@ -118,7 +118,7 @@ def test_lasting_network(lasting):
 """
 
 
-@unittest.skipUnless(PYTHON, "SKIPPED: needs pytest; run make pytest-env")
+@unittest.skipUnless(PYTHON, "SKIPPED: needs pytest; run make basic-env")
 class Marker(unittest.TestCase):
     def pytest(self, files, *options):
         """Returns pytest's output, and the failures and errors of each test."""

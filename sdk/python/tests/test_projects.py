@@ -1,4 +1,4 @@
-"""Projects with a [tool.elasticcode] table on a real node. `make django` also runs them under Django."""
+"""Projects with a [tool.elasticcode] table on a real node. `make frameworks` also runs them under Django."""
 
 import contextlib
 import importlib.util
@@ -182,7 +182,7 @@ class EveryFeature(Project):
     def test_app(self):
         self.check("shop", 'app = "shop.*.tasks"')
 
-    @unittest.skipUnless(importlib.util.find_spec("django"), "SKIPPED: Django is not installed; run make django")
+    @unittest.skipUnless(importlib.util.find_spec("django"), "SKIPPED: Django is not installed; run make frameworks")
     def test_django(self):
         packages = Path(importlib.util.find_spec("django").origin).parents[1]
         in_dev, in_spawn = self.check("site1", 'django = "site1.settings"', "--env", f"PYTHONPATH={packages}")

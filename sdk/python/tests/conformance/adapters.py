@@ -177,7 +177,7 @@ class Celery(Program):
     def __init__(self, network: Network) -> None:
         super().__init__(network)
         if "celery" not in network.processors:
-            raise unittest.SkipTest("Celery is not installed; run make celery-env")
+            raise unittest.SkipTest("Celery is not installed; run make basic-env")
         self.start(CELERY, HERE / "project/tasks.py", PYTHONPATH=str(ROOT / "sdk/python"))
 
     def send(self, calls: list[Call]) -> list[str]:

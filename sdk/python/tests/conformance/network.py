@@ -22,7 +22,7 @@ T = TypeVar("T")
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[3]
-CELERY = ROOT / "bin/celery/bin/python3"
+CELERY = ROOT / "bin/env/basic/bin/python3"
 TIMEOUT = float(os.environ.get("FLOW_TEST_TIMEOUT", 120))  # seconds; it only stops a check that hangs
 THREADS = 4  # cells that run concurrently
 

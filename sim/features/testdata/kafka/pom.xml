@@ -1,4 +1,4 @@
-<!-- `make brokers` copies these dependencies into bin/brokers/kafka, and the tests run them. -->
+<!-- `make brokers` copies these dependencies into bin/env/kafka, and the tests run them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>flow.test</groupId>

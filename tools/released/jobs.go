@@ -1,0 +1,59 @@
+package main
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"strings"
+)
+
+// quickJobs run in CI. `make long` runs all jobs.
+var quickJobs = []string{
+	"old/python/test_node.py",
+	"old/go/TestReadmeAndThenTutorialWorkAsShown",
+	"new/python/test_node_durable.py",
+	"new/python/test_local.py",
+	"new/python/test_sending.py",
+	"new/go/TestReadmeAndThenTutorialWorkAsShown",
+	"new/typescript/client.cjs",
+}
+
+// manualTests matches the release's Go tests that follow its manual or run its TypeScript programs.
+const manualTests = `Works?AsShown|TestTutorial|TestTypeScript`
+
+// scripts has the bash script for each kind of job. It runs in the checkout $TREE, with the job's name in $1.
+var scripts = map[string]string{
+	"go":         `cd sim/chaos; ../../bin/chaos.test -test.short -test.v -test.run "^$1$"`,
+	"typescript": `node --test --test-reporter=tap "sdk/typescript/tests/$1"`,
+	"pytest":     `cd "$1"; PYTHONPATH=$TREE/sdk/python "$TREE/bin/env/python/bin/python3" -m pytest -q -rsfE -p no:cacheprovider -p elasticcode._pytest .`,
+	"python": `
+		case $1 in data_tests/* | test_frameworks.py | test_anyio.py) env=python ;; *) env=basic ;; esac
+		cd "sdk/python/tests/$(dirname "$1")"
+		PATH=$PATH:$TREE/bin/env/programs/bin FLOW_TEST_FRAMEWORKS=1 "$TREE/bin/env/$env/bin/python3" -m unittest -v "$(basename "$1" .py)"`,
+}
+
+// allJobs returns the names of the jobs, as CLIENT/KIND/NAME.
+func allJobs() ([]string, error) {
+	programs := []string{"pytest/sdk/python/tests/agent_tests", "pytest/examples/prices", "pytest/examples/support", "typescript/client.cjs"}
+	tests, err := exec.Command(trees+"/old/bin/chaos.test", "-test.list", manualTests).Output()
+	if err != nil {
+		return nil, fmt.Errorf("list the release's tests: %w", err)
+	}
+	for name := range strings.FieldsSeq(string(tests)) {
+		programs = append(programs, "go/"+name)
+	}
+	for _, pattern := range []string{"*/test_*.py", "test_*.py"} {
+		files, _ := fs.Glob(os.DirFS(trees+"/old/sdk/python/tests"), pattern) // the pattern is valid
+		for _, file := range files {
+			if !strings.HasPrefix(file, "agent_tests/") {
+				programs = append(programs, "python/"+file)
+			}
+		}
+	}
+	var jobs []string
+	for _, program := range programs {
+		jobs = append(jobs, "old/"+program, "new/"+program)
+	}
+	return jobs, nil
+}

@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# Creates two checkouts in bin/released-trees. Both have this build's node, and the last release's tests, manual and examples.
+# "old" has the release's clients, and "new" has this build's.
+set -euo pipefail
+root=$PWD release=$PWD/bin/env/release trees=$PWD/bin/released-trees
+programs=(README.md docs examples sdk/python/tests sdk/typescript/tests sim/chaos/testdata)
+
+rm -rf "$trees"
+mkdir -p "$trees"/{old,new}/bin
+tar -cC "$release" --exclude ./bin . | tar -xC "$trees/old"
+git ls-files -z --cached --others --exclude-standard -- . "${programs[@]/#/:!}" | tar -c --null --ignore-failed-read -T - | tar -xC "$trees/new"
+tar -cC "$release" "${programs[@]}" | tar -xC "$trees/new"
+cp "$release/bin/flowcli" "$trees/old/bin"
+cp bin/flowcli "$trees/new/bin"
+
+for tree in "$trees"/{old,new}; do
+  cd "$tree"
+  ln "$root/bin/node" bin/
+  ln -s "$release/bin/chaos.test" "$root/bin/env" bin/
+  # The release's tests look for their packages here.
+  ln -s env/basic bin/celery
+  ln -s env/basic bin/pytest
+  ln -s env/python bin/data
+  ln -s "$root/sdk/typescript/node_modules" sdk/typescript/
+  python3 -m compileall -q sdk/python/elasticcode
+done

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	slowestShown = 8
+	namesShown   = 3 // of the tests that were skipped for one reason
+)
+
+// report prints the times of a run and what it skipped. It returns an error if a job failed.
+func report(out io.Writer, results []result, omitted []stage, wall time.Duration) error {
+	printStages(out, results, wall)
+	printSlowest(out, results)
+	printSkips(out, results, omitted)
+	var failed []string
+	for _, r := range results {
+		if r.err != nil {
+			failed = append(failed, fmt.Sprintf("\n  %s (%s)", r.job, cmp.Or(r.log, r.err.Error())))
+		}
+	}
+	fmt.Fprintf(out, "\nJobs: %d passed, %d failed\n", len(results)-len(failed), len(failed))
+	if len(failed) > 0 {
+		return errors.New("these jobs failed:" + strings.Join(failed, ""))
+	}
+	return nil
+}
+
+func printRow(out io.Writer, cpu, wall time.Duration, name string) {
+	fmt.Fprintf(out, "%7.0f %7.0f  %s\n", cpu.Seconds(), wall.Seconds(), name)
+}
+
+// printStages prints the sums of each stage's jobs.
+func printStages(out io.Writer, results []result, elapsed time.Duration) {
+	cpu, wall := map[string]time.Duration{}, map[string]time.Duration{}
+	var total time.Duration
+	for _, r := range results {
+		cpu[r.stage.name] += r.cpu
+		wall[r.stage.name] += r.wall
+		total += r.cpu
+	}
+	fmt.Fprintln(out, "\n  CPU s  wall s  stage")
+	for _, name := range slices.SortedFunc(maps.Keys(cpu), func(a, b string) int { return cmp.Compare(cpu[b], cpu[a]) }) {
+		printRow(out, cpu[name], wall[name], name)
+	}
+	printRow(out, total, elapsed, "the whole run")
+}
+
+func printSlowest(out io.Writer, results []result) {
+	var jobs []result
+	var tests []timing
+	for _, r := range results {
+		if r.item != "" {
+			jobs = append(jobs, r)
+		} else {
+			tests = append(tests, r.timings...)
+		}
+	}
+	if len(jobs)+len(tests) > 0 {
+		fmt.Fprintln(out, "\n  CPU s  wall s  slowest tests")
+	}
+	slices.SortFunc(jobs, func(a, b result) int { return cmp.Compare(b.cpu, a.cpu) })
+	for _, r := range jobs[:min(len(jobs), slowestShown)] {
+		printRow(out, r.cpu, r.wall, r.String())
+	}
+	// These tests share a process, so they have no CPU time of their own.
+	slices.SortFunc(tests, func(a, b timing) int { return cmp.Compare(b.wall, a.wall) })
+	for _, t := range tests[:min(len(tests), slowestShown)] {
+		fmt.Fprintf(out, "%7s %7.0f  %s\n", "-", t.wall.Seconds(), t.test)
+	}
+}
+
+func printSkips(out io.Writer, results []result, omitted []stage) {
+	byReason := map[string][]string{}
+	for _, r := range results {
+		for _, s := range r.skips {
+			reason := r.stage.name + ": " + s.reason
+			byReason[reason] = append(byReason[reason], cmp.Or(s.test, r.String()))
+		}
+	}
+	if len(byReason)+len(omitted) == 0 {
+		fmt.Fprintln(out, "\nNothing was skipped.")
+		return
+	}
+	fmt.Fprintln(out, "\nSkipped:")
+	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
+		names := byReason[reason]
+		if len(names) > namesShown {
+			names = append(names[:namesShown], fmt.Sprintf("and %d more", len(names)-namesShown))
+		}
+		fmt.Fprintf(out, "  %s\n      %s\n", reason, strings.Join(names, ", "))
+	}
+	bySuite := map[suite][]string{}
+	for _, s := range omitted {
+		bySuite[s.suite] = append(bySuite[s.suite], s.name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(bySuite)) {
+		fmt.Fprintf(out, "  the stages of `make %s`\n      %s\n", name, strings.Join(bySuite[name], ", "))
+	}
+}
+
+// timesOf returns a table with the seconds of every job and Go test.
+func timesOf(results []result) []byte {
+	table := []byte("stage\tjob\ttest\twall\tcpu\n")
+	for _, r := range results {
+		table = fmt.Appendf(table, "%s\t%s\t\t%.2f\t%.2f\n", r.stage.name, r.item, r.wall.Seconds(), r.cpu.Seconds())
+		for _, t := range r.timings {
+			table = fmt.Appendf(table, "%s\t%s\t%s\t%.2f\t\n", r.stage.name, r.item, t.test, t.wall.Seconds())
+		}
+	}
+	return table
+}

@@ -1,0 +1,129 @@
+package main
+
+import "fmt"
+
+// These regular expressions divide the end-to-end tests and the Python modules among the stages.
+// A new end-to-end test runs in `make check`, and a new Python module in `make test`.
+const (
+	journeys    = `/Test(KillsLoseNothing|AcceptanceRows)$`
+	withBrokers = `/TestReal[A-Z]`
+	// These mount small disks, or check what a node does differently as root.
+	asRoot = `FullDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode`
+
+	slowPython      = `^test_(fidelity|reproduce|marker)$`
+	frameworkPython = `^test_(frameworks|anyio)$`
+)
+
+// stages lists the tests. Jobs start in this order, so the long ones come first.
+var stages = []stage{
+	{name: "unit", suite: test, about: "the Go unit tests, and those of the TypeScript client", heavy: true, after: []string{"binaries"},
+		script: `GOGC=400 ` + goTest + ` -p 4 -v $SHORT $(go list ./... | grep -v /elasticcode/flow$)`},
+	{name: "journeys", suite: test, about: "each main feature on real processes, and a kill drill", after: []string{"e2e-build"},
+		each: matching(e2eTests, journeys), script: e2eTest},
+	{name: "python", suite: test, about: "the Python package, alone and against a node", after: []string{"binaries"},
+		each: except(pythonModules, slowPython+"|"+frameworkPython), script: `[ "$SHORT" ] || export FLOW_CRASH_RUNS=200; ` + unittest("python3")},
+	// Go's test cache cannot see the files that these tests read through go list and git.
+	{name: "layout", suite: test, about: "the import rules, and the manual's links and paths", after: []string{"binaries"},
+		script: goTest + ` -v $SHORT -count=1 .`},
+	{name: "tooling", suite: test, about: "the programs in tools/",
+		script: `cd tools; ` + goTest + ` -v ./stages ./released ./mutate`},
+
+	{name: "sim", suite: check, about: "the simulator's saved runs", heavy: true, after: []string{"binaries", "wasm"},
+		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim`},
+	// A rare SIGSEGV in the race detector inside a synctest bubble is a toolchain bug (golang/go issue 78156).
+	// Worker watchdogs run the test binary, so the detector's one-second sleep at exit would look like a hung worker.
+	{name: "race", suite: check, about: "the concurrent packages with the race detector", heavy: true, after: []string{"race-build"},
+		script: raceFlags + `GOGC=400 GORACE=atexit_sleep_ms=0 ` + goTest + ` -p 3 -v -short ` + raced},
+	{name: "lint-go", suite: check, about: "gofmt, vet and golangci-lint under every build tag, and generated code", heavy: true, after: []string{"programs-env", "wasm"},
+		script: `bash tools/lint-go.sh`},
+	{name: "ui-test", suite: check, about: "the web UI in Chromium", after: []string{"browser"},
+		script: `[ "$SHORT" ] || export SIZES=${SIZES-5000x1000000}; ` + browserTest("all")},
+	{name: "brokers", suite: check, about: "sources and publishing with Kafka, RabbitMQ, SQS and PostgreSQL", after: []string{"e2e-build", "python-env", "programs-env", "kafka-env"},
+		each: matching(e2eTests, withBrokers), script: e2eTest},
+	{name: "kubernetes", suite: check, about: "the Helm chart on a real control plane", after: []string{"programs-env"},
+		script: goTest + ` -v -count=1 -tags kubernetes,grpcnotrace ./sim/kubernetes`},
+	{name: "e2e", suite: check, about: "the drills, the manual's commands and the other end-to-end tests", after: []string{"e2e-build", "basic-env", "python-env", "programs-env", "release-env", "npm"},
+		each: except(e2eTests, journeys+"|"+withBrokers), script: e2eTest},
+	{name: "e2e-tools", suite: check, about: "the programs of make demo and make failover", after: []string{"e2e-build"},
+		script: goTest + ` -p 1 -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim/chaos/{demo,failover}`},
+	{name: "conformance", suite: check, about: "the guarantees of every way to send a call", after: []string{"binaries", "basic-env"},
+		script: `python3 sdk/python/tests/conformance/test_conformance.py -v`},
+	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
+		each: matching(pythonModules, slowPython), script: unittest("python3")},
+	{name: "data", suite: check, about: "arrays and tables", after: []string{"binaries", "python-env"},
+		each: `cd sdk/python/tests; ls data_tests/test_*.py`, script: unittest(fullPython)},
+	{name: "celery", suite: check, about: "Celery applications", after: []string{"binaries", "basic-env"},
+		each: `echo celery_tests/test_celery.py test_projects.Celery test_reproduce.Frameworks.test_celery`, script: unittest(basicPython)},
+	{name: "celery-redis", suite: check, about: "the same Celery tasks on Flow and on Redis", after: []string{"binaries", "basic-env", "programs-env"},
+		each: `echo celery_tests/test_redis.py`, script: `PATH+=:$ROOT/bin/env/programs/bin; ` + unittest(basicPython)},
+	{name: "frameworks", suite: check, about: "Django, FastAPI and examples/shop", after: []string{"binaries", "python-env", "programs-env"},
+		each:   matching(pythonModules, frameworkPython) + `; echo test_projects.EveryFeature.test_django test_reproduce.Frameworks.test_django`,
+		script: `PATH+=:$ROOT/bin/env/programs/bin; export FLOW_TEST_FRAMEWORKS=1; ` + unittest(fullPython)},
+	{name: "agents", suite: check, about: "MCP and the adapters for AI agents", after: []string{"binaries", "python-env"},
+		script: pytest + ` sdk/python/tests/agent_tests`},
+	{name: "example-tests", suite: check, about: "the tests of the example projects", after: []string{"binaries", "python-env"},
+		each:   `echo prices support`,
+		script: `export PATH=$ROOT/sdk/python/tests/quick_uv:$PATH TEST_UV=$ROOT/bin/env/python/bin/uv; ` + inExample + pytest + ` -p elasticcode._pytest`},
+	{name: "released", suite: check, about: "the last release's tests and manual, against this node", after: []string{"released-build"},
+		each: `bin/released ${SHORT:+-short}`, script: `bin/released "$1"`},
+	{name: "ui-accessibility", suite: check, about: "every page of the web UI with axe", after: []string{"browser"},
+		script: browserTest("accessibility")},
+	{name: "editor-test", suite: check, about: "the workflow editor's guide, with PostgreSQL", after: []string{"browser", "programs-env"},
+		script: browserTest("import-orders")},
+	{name: "docs-test", suite: check, about: "the manual's website", after: []string{"browser", "python-env"},
+		script: `make -s -o python-env docs; ` + browserTest("site")},
+	{name: "lint-python", suite: check, about: "ruff and mypy", after: []string{"python-env"}, script: `
+		PATH=$ROOT/bin/env/python/bin:$PATH
+		ruff check -q sdk/python examples/{prices,shop,support}
+		ruff format -q --check sdk/python examples/{prices,shop,support}
+		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/site; mypy --no-site-packages)
+		for name in prices shop support; do
+			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$ROOT/bin/mypy/$1" .)
+		done`},
+	{name: "lint-ui", suite: check, about: "the types of the web UI and the Node.js runtime", after: []string{"npm"},
+		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs`},
+
+	{name: "root-unit", suite: testRoot, about: "isolated workers, cgroups and firewalls", after: []string{"binaries"},
+		each: `echo ./internal/worker ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
+	{name: "root-e2e", suite: testRoot, about: "full disks, and nodes behind a firewall", after: []string{"e2e-build"},
+		each: matching(e2eTests, asRoot), script: needRoot + e2eTest},
+
+	{name: "sim-planted", suite: long, about: "the simulator finds planted bugs", heavy: true, after: []string{"binaries", "wasm"}, script: `
+		make -s bin/plants.wasm
+		` + goTest + ` -count=1 -tags e2e,grpcnotrace ./internal/fault/plant
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early`},
+}
+
+// These are the parts that several scripts share.
+const (
+	// lint-go runs vet. Binaries without symbols link twice as fast, and panics still show line numbers.
+	// A flag -tags replaces the Makefile's, so it must repeat grpcnotrace.
+	goTest = `go test -vet=off -ldflags='-s -w' -timeout ` + goTimeout
+	// A Go test times out before its job does, so that it prints its goroutines.
+	goTimeout = `$([ "$SHORT" ] && echo 25m || echo 110m)`
+	// Compiling without debug information is faster.
+	raceFlags = `export CGO_ENABLED=1 GOFLAGS+=' -race -gcflags=all=-dwarf=false'; `
+	raced     = `./{actors,client,cluster,raftstore,internal/api,internal/worker}/...`
+	needRoot  = `[ $UID = 0 ] || { echo 'run this stage as root'; exit 1; }; `
+
+	e2eTests = `for package in chaos features; do bin/$package.test -test.list ^Test | sed "s|^|$package/|"; done`
+	e2eTest  = `cd "sim/${1%/*}"; "$ROOT/bin/${1%/*}.test" -test.v $SHORT -test.timeout ` + goTimeout + ` -test.run "^${1#*/}$"`
+
+	pythonModules = `basename -s .py $(ls -S sdk/python/tests/test_*.py)`
+	basicPython   = `"$ROOT/bin/env/basic/bin/python3"`
+	fullPython    = `"$ROOT/bin/env/python/bin/python3"`
+	pytest        = fullPython + ` -m pytest -q -rsfE -p no:cacheprovider`
+	inExample     = `cd "examples/$1"; export PYTHONPATH=$ROOT/sdk/python FLOW_BIN=$ROOT/bin; `
+)
+
+func matching(list, pattern string) string { return fmt.Sprintf("%s | grep -E '%s'", list, pattern) }
+func except(list, pattern string) string   { return fmt.Sprintf("%s | grep -vE '%s'", list, pattern) }
+
+// unittest returns a script that runs the file, module, class or test $1 of sdk/python/tests.
+func unittest(python string) string {
+	return `cd "sdk/python/tests/$(dirname "$1")"; ` + python + ` -m unittest -v "$(basename "$1" .py)"`
+}
+
+func browserTest(name string) string {
+	return `cd ui; node --test-reporter=spec "node_modules/.test/test/` + name + `.js"`
+}
