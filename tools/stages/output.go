@@ -91,5 +91,5 @@ func (s *summary) add(lines []string) {
 }
 
 func (s *summary) skip(test, reason string) {
-	s.skips = append(s.skips, skip{test, cmp.Or(strings.TrimPrefix(reason, "SKIPPED: "), "no reason given")})
+	s.skips = append(s.skips, skip{test, cmp.Or(strings.TrimSpace(strings.TrimPrefix(reason, "SKIPPED:")), "no reason given")})
 }

@@ -84,7 +84,7 @@ var stages = []stage{
 		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs`},
 
 	{name: "root-unit", suite: testRoot, about: "isolated workers, cgroups and firewalls", after: []string{"binaries"},
-		each: `echo ./internal/worker ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
+		each: `echo ./internal/worker ./cmd/node ./internal/archive/restore ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
 	{name: "root-e2e", suite: testRoot, about: "full disks, and nodes behind a firewall", after: []string{"e2e-build"},
 		each: matching(e2eTests, asRoot), script: needRoot + e2eTest},
 
