@@ -20,35 +20,28 @@ type flowTest struct {
 }
 
 // TestFlowRows are rows 11 to 15 of the acceptance table on one node and on
-// three: plugs within a partition, and from one to another. With -short, one node
-// has the former, and three nodes have the latter.
+// three: plugs within a partition, and from one to another.
 func TestFlowRows(t *testing.T) {
 	for _, n := range []int{1, 3} {
 		t.Run(fmt.Sprintf("%d nodes", n), func(t *testing.T) {
-			sources := Sized([]string{"near"}, []string{"near", "far"})
-			if testing.Short() && n > 1 {
-				sources = []string{"far"}
-			}
 			w, repository := started(t, n)
-			flowTest{t, w, w.Nodes[n-1].Address()}.rows(repository, sources)
+			flowTest{t, w, w.Nodes[n-1].Address()}.rows(repository)
 		})
 	}
 }
 
-func (f flowTest) rows(repository string, sources []string) {
+func (f flowTest) rows(repository string) {
 	t := f.T
 	f.cli("add", "queue", "-n", "q")
 	for i, name := range []string{"near", "far"} {
 		f.cli("add", "processor", "-n", name, "-g", repository, "-m", "pyfi.processors.sample", "-c", "1", spread(i))
 	}
-	for _, from := range sources {
+	for _, from := range []string{"near", "far"} {
 		t.Run("rows 11 to 13 from "+from, func(t *testing.T) { f.with(t).gateRows(from) })
 		t.Run("row 14 from "+from, func(t *testing.T) { f.with(t).resultRow(from) })
 		t.Run("row 15 from "+from, func(t *testing.T) { f.with(t).errorRow(from) })
 	}
-	if slices.Contains(sources, "near") {
-		t.Run("bad input changes nothing", func(t *testing.T) { f.with(t).badInput() })
-	}
+	t.Run("bad input changes nothing", func(t *testing.T) { f.with(t).badInput() })
 }
 
 func (f flowTest) with(t *testing.T) flowTest { return flowTest{t, f.w, f.address} }
