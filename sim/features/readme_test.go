@@ -63,9 +63,9 @@ func TestTutorialJoinsTwoMachines(t *testing.T) {
 // TestEveryCommandOfReadmeAndTutorialIsRun fails on a new command in an sh block, which followPage skips.
 func TestEveryCommandOfReadmeAndTutorialIsRun(t *testing.T) {
 	covered := []string{
-		"make install",            // by TestReadmeAndThenTutorialWorkAsShown
-		"make demo",               // by the test in sim/chaos/demo
-		"make test", "make check", // by CI
+		"make install", // by TestReadmeAndThenTutorialWorkAsShown
+		"make demo",    // by the test in sim/chaos/demo
+		"make test",    // by CI
 	}
 	for _, page := range []string{"README.md", "docs/start.md"} {
 		for _, command := range shCommands(t, page) {

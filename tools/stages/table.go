@@ -5,7 +5,9 @@ import "fmt"
 // These regular expressions divide the end-to-end tests and the Python modules among the stages.
 // A new end-to-end test runs in `make check`, and a new Python module in `make test`.
 const (
-	journeys    = `/Test(KillsLoseNothing|AcceptanceRows)$`
+	journeys = `/Test(KillsLoseNothing|AcceptanceRows|FlowRows|BackupAndRestore|FilesPassThroughTheCLI|DeadLettersOneByOne|` +
+		`CheckoutOfAnApp.*|AppHasCanaries.*|Sources|EveryKindOfFunction.*|AnOAuthConnection.*|AProcessorWithAPathIsServed|` +
+		`FunctionsHaveAnAccount|NamedSchedules.*|WorkflowResultsMatchGoldenFile|ReaderResumes.*|WaitingConversations.*)$`
 	withBrokers = `/TestReal[A-Z]`
 	// These mount small disks, or check what a node does differently as root.
 	asRoot = `FullDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode`
@@ -84,7 +86,7 @@ var stages = []stage{
 		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs`},
 
 	{name: "root-unit", suite: testRoot, about: "isolated workers, cgroups and firewalls", after: []string{"binaries"},
-		each: `echo ./internal/worker ./cmd/node ./internal/archive/restore ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
+		each: `echo ./internal/worker ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},
 	{name: "root-e2e", suite: testRoot, about: "full disks, and nodes behind a firewall", after: []string{"e2e-build"},
 		each: matching(e2eTests, asRoot), script: needRoot + e2eTest},
 
@@ -106,7 +108,7 @@ const (
 	raced     = `./{actors,client,cluster,raftstore,internal/api,internal/worker}/...`
 	needRoot  = `[ $UID = 0 ] || { echo 'run this stage as root'; exit 1; }; `
 
-	e2eTests = `for package in chaos features; do bin/$package.test -test.list ^Test | sed "s|^|$package/|"; done`
+	e2eTests = `for package in features chaos; do bin/$package.test -test.list ^Test | sed "s|^|$package/|"; done`
 	e2eTest  = `cd "sim/${1%/*}"; "$ROOT/bin/${1%/*}.test" -test.v $SHORT -test.timeout ` + goTimeout + ` -test.run "^${1#*/}$"`
 
 	pythonModules = `basename -s .py $(ls -S sdk/python/tests/test_*.py)`
