@@ -335,7 +335,8 @@ class Frameworks(Recorded):
     def deploy_with(self, package, files):
         spec = importlib.util.find_spec(package)
         if spec is None:
-            self.skipTest(f"SKIPPED: {package} is not installed; run make {package}")
+            stage = "frameworks" if package == "django" else package
+            self.skipTest(f"SKIPPED: {package} is not installed; run make {stage}")
         self.deploy(files, "-n", package, "--env", f"PYTHONPATH={Path(spec.origin).parents[1]}")
 
     def fails_until_the_fix(self, call, file):
