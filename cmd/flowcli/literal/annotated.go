@@ -34,10 +34,13 @@ func Annotated(annotation, word string) (string, error) {
 	return plain, err
 }
 
+// parenthesized matches a qualified generic type in parentheses, such as (typing.Union[float, str]).
+var parenthesized = regexp.MustCompile(`(?s)^\s*\(\s*(\w+\.[\w.]+\[.*\])\s*\)\s*$`)
+
 // alternatives returns the types that an annotation allows, without module names. None comes first,
 // because the word None is rarely meant as a string.
 func alternatives(annotation string) (kinds []string) {
-	for _, t := range pydef.Python.Union(annotation) {
+	for _, t := range pydef.Python.Union(parenthesized.ReplaceAllString(annotation, "$1")) {
 		forward, quoted := t.Forward()
 		t.Name = t.Name[strings.LastIndex(t.Name, ".")+1:]
 		switch {
