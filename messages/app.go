@@ -8,7 +8,11 @@ const (
 	AppDjango = "django"
 	AppCelery = "celery"
 	AppNodeJS = "nodejs"
+	AppGo     = "go"
 )
+
+// LevelGoApps is the first level with apps of the kind AppGo.
+const LevelGoApps = 11
 
 // Limits of apps and variables.
 const (

@@ -59,6 +59,7 @@ const (
 	Python = ""
 	NodeJS = "nodejs"
 	Shell  = "shell"
+	Go     = "go" // only as an app, whose compiled program is the Interpreter
 
 	Builtin = "builtin" // the functions are part of the node
 )
