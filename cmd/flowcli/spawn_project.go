@@ -167,12 +167,19 @@ func (s *spawning) noteEdition(ctx context.Context, edition uint32) error {
 		return nil
 	}
 	if before != edition {
-		s.c.notef("processor %s: changing from edition %d to edition %d; %s", s.processor.Name, before, edition, editionEffects[edition])
+		s.c.notef("processor %s: changing from edition %d to edition %d; %s", s.processor.Name, before, edition, editionEffect(before, edition))
 	}
 	return err
 }
 
-var editionEffects = map[uint32]string{
-	1: "values are no longer converted to their declared types",
-	2: "values now arrive as their declared types, or are refused; to keep the old behaviour, set edition = 1 in the table",
+func editionEffect(before, after uint32) string {
+	switch {
+	case after == 1:
+		return "values are no longer converted to their declared types"
+	case before == 1:
+		return "values now arrive as their declared types, or are refused; to keep the old behaviour, set edition = 1 in the table"
+	case after == 2:
+		return "the results of steps now arrive as plain JSON, and constraints are no longer checked"
+	}
+	return "the results of steps now keep their types, and values or declarations that would change silently are refused"
 }

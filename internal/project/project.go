@@ -24,8 +24,8 @@ const (
 	PackageJSON = "package.json"
 )
 
-// Latest is the edition of a table that names none.
-const Latest = 2
+// DefaultEdition is the edition of a table that names none.
+const DefaultEdition = 2
 
 const op = "read project"
 
@@ -122,7 +122,7 @@ func keysOf(file string) []string {
 var appKinds = map[string]string{"app": messages.AppPython, "django": messages.AppDjango, "celery": messages.AppCelery}
 
 func fromTable(file string, table map[string]any) (*messages.Project, error) {
-	p, chosen := &messages.Project{File: file, Edition: Latest}, ""
+	p, chosen := &messages.Project{File: file, Edition: DefaultEdition}, ""
 	for _, key := range slices.Sorted(maps.Keys(table)) {
 		text, _ := table[key].(string)
 		switch {
@@ -134,8 +134,10 @@ func fromTable(file string, table map[string]any) (*messages.Project, error) {
 				p.Edition = 1
 			case int64(2), 2.0:
 				p.Edition = 2
+			case int64(3), 3.0:
+				p.Edition = 3
 			default:
-				return nil, invalid(file, "unknown edition %#v", table[key]).WithHint("use the number 1 or 2")
+				return nil, invalid(file, "unknown edition %#v", table[key]).WithHint("use the number 1, 2 or 3")
 			}
 		case strings.TrimSpace(text) == "":
 			return nil, invalid(file, "%s must be a string that is not empty", key).WithHint("use the value that you would pass to flowcli spawn --%s", key)
@@ -160,8 +162,20 @@ func fromRoot(folder, patterns string) string {
 	return strings.Join(all, ",")
 }
 
-// NeedsUpgrade returns the error for deploying a table to a network below messages.LevelProjects.
+// Level returns the feature level that a table needs.
+func Level(table *messages.Project) uint32 {
+	if table.Edition >= 3 {
+		return messages.LevelEdition3
+	}
+	return messages.LevelProjects
+}
+
+// NeedsUpgrade returns the error for deploying a table to a network below its Level.
 func NeedsUpgrade(table *messages.Project, level uint32) error {
-	return messages.Errorf(messages.Conflict, "deploy", Name(table.File), "upgrade required: the network is at feature level %d, but this table needs level %d", level, messages.LevelProjects).
-		WithHint("flowcli upgrade check lists the nodes that need an upgrade; until then, remove the table and select the code with flags")
+	remedy := "remove the table and select the code with flags"
+	if level >= messages.LevelProjects {
+		remedy = "use edition 2"
+	}
+	return messages.Errorf(messages.Conflict, "deploy", Name(table.File), "upgrade required: the network is at feature level %d, but this table needs level %d", level, Level(table)).
+		WithHint("flowcli upgrade check lists the nodes that need an upgrade; until then, %s", remedy)
 }

@@ -27,6 +27,8 @@ func TestTableSelectsCodeAndEdition(t *testing.T) {
 		file, text string
 		want       *messages.Project
 	}{
+		{Pyproject, header + "edition = 3", &messages.Project{Edition: 3}},
+		{PackageJSON, `{"elasticcode": {"edition": 3}}`, &messages.Project{Edition: 3}},
 		{Pyproject, header, &messages.Project{Edition: 2}},
 		{Pyproject, "\uFEFF" + header + `module = "hello"`, &messages.Project{Module: "hello", Edition: 2}},
 		{Pyproject, header + "app = 'shop.*.tasks'\nedition = 1", &messages.Project{Module: "shop.*.tasks", App: messages.AppPython, Edition: 1}},
@@ -54,7 +56,7 @@ func TestInvalidTableNamesItsFileAndFault(t *testing.T) {
 		header + `modul = "a"`:                  `unknown key "modul"`,
 		header + "module = 'a'\ndjango = 'b'":   "django and module cannot be used together",
 		header + `app = ["a", "b"]`:             "app must be a string",
-		header + `edition = 3`:                  "unknown edition 3",
+		header + `edition = 4`:                  "unknown edition 4",
 		header + `edition = "2"`:                `unknown edition "2"`,
 		header + `edition = [2]`:                "unknown edition",
 		header + `module = hello`:               "line 2",

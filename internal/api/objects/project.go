@@ -29,7 +29,7 @@ func (o *Service) inspectProject(ctx context.Context, p *messages.Processor) (*m
 		return nil, err
 	}
 	table, err := o.table(ctx, p, commit)
-	imports := o.cluster.Level() >= messages.LevelManifests && (needsImport(functions) || table.GetEdition() == 2 && slices.ContainsFunc(functions, declaresClasses))
+	imports := o.cluster.Level() >= messages.LevelManifests && (needsImport(functions) || table.GetEdition() >= 2 && slices.ContainsFunc(functions, declaresClasses))
 	return &messages.InspectResponse{Commit: commit, Functions: withoutPlaceholders(functions), Project: table, NeedsImport: imports}, err
 }
 
@@ -50,14 +50,14 @@ func (o *Service) table(ctx context.Context, p *messages.Processor, commit strin
 	return table, unreachable(ctx, err)
 }
 
-// checkProjectLevel rejects code with a table while the network can have nodes that would ignore it.
+// checkProjectLevel rejects code with a table while the network can have nodes that would ignore or reject it.
 func (o *Service) checkProjectLevel(ctx context.Context, p *messages.Processor, commit string) error {
 	level := o.cluster.Level()
-	if level >= messages.LevelProjects {
+	if level >= messages.LevelEdition3 {
 		return nil
 	}
 	table, err := o.table(ctx, p, commit)
-	if err != nil || table == nil {
+	if err != nil || table == nil || level >= project.Level(table) {
 		return err
 	}
 	return project.NeedsUpgrade(table, level)

@@ -43,11 +43,17 @@ def _runner() -> Any:
 scope: ContextVar[Any] = getattr(_runner(), "scope", None) or ContextVar("scope", default=None)
 marked_blobs: dict[int, object] = getattr(_runner(), "blobs", {})
 registered_types: dict[type, Any] = getattr(_runner(), "registered", {})
+warned: set[str] = getattr(_runner(), "warned", set())
 
 
 def is_present() -> bool:
     """Reports whether this process is a worker, or was forked from one."""
     return "flow_runner" in sys.modules
+
+
+def is_in_development() -> bool:
+    """Reports whether this process is a worker that checks its code, as under `flowcli dev`."""
+    return getattr(_runner(), "checked", False)
 
 
 def retire() -> None:

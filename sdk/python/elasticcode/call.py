@@ -424,10 +424,12 @@ def _of_actor(what: str) -> Transaction:
 def _check_reminder(cls: Any, name: str) -> None:
     import inspect  # slow to import
 
+    from ._values._introspection import signature_of
+
     if name.startswith("_") or not inspect.isfunction(method := inspect.getattr_static(cls, name, None)):
         raise Refused(f"{name} is not a public method of {cls.__name__}, so a reminder cannot call it; write remind(self.method, …)")
     try:
-        inspect.signature(method, follow_wrapped=False).bind(None)
+        signature_of(method, follow_wrapped=False).bind(None)
     except TypeError as error:
         raise Refused(f"{cls.__name__}.{name} cannot be used as a reminder, because reminders are called without arguments: {error}") from None
 

@@ -18,6 +18,7 @@ from ._results import _answers
 from ._results._declared import Declared
 from ._transport import _client, _editions, _encoding
 from ._values import _time
+from ._values._introspection import has_annotations
 from .errors import FlowError, Refused
 from .result import Result
 from .tree import Expression, Sockets, Tree, elements_of, list_of, with_expressions
@@ -129,7 +130,7 @@ class Socket(Sockets, Generic[P, R]):
             self._declare(function)
 
     def _declare(self, function: Callable[..., Any], *, method: bool = False, is_task: bool = False) -> None:
-        if getattr(function, "__annotations__", None) or hasattr(function, "__wrapped__"):
+        if has_annotations(function) or hasattr(function, "__wrapped__"):
             self._declared = Declared(self.name, function, method=method, is_task=is_task)
 
     def _edition(self) -> int:

@@ -13,6 +13,7 @@ from contextlib import ExitStack
 from . import hooks as call_hooks
 from . import hotfixes, methods
 from .bundled._settings import as_text
+from .bundled._values._introspection import signature_of
 from .descriptions import describe
 from .functions import Function
 from .project import has_table
@@ -188,7 +189,7 @@ def parameters(function: Callable) -> list[dict[str, Any]]:
     while getattr(function, "__converts__", None) is function:
         function = function.__wrapped__  # type: ignore
     found = []
-    for p in inspect.signature(function, follow_wrapped=False).parameters.values():
+    for p in signature_of(function, follow_wrapped=False).parameters.values():
         entry = {"name": p.name, "kind": int(p.kind), "type": "" if p.annotation is p.empty else annotation(p.annotation)}
         if p.default is not p.empty:  # a string could be a secret from the settings
             entry.update(has_default=True, default_text=repr(p.default) if type(p.default) in (type(None), bool, int, float) else "...")

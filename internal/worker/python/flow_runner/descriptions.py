@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import inspect
 import json
 import re
 
 from .bundled._values import _edition
+from .bundled._values._introspection import signature_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -22,13 +22,13 @@ HINT = "arrives as plain JSON, because edition 1 ignores its annotation; to use 
 def describe(manifest: dict[str, list], entry: dict[str, Any], function: Callable, actor: type | None = None) -> None:
     """Like describe_types, but in edition 1 it adds one hint about ignored annotations. flowcli prints that of a single module."""
     describe_types(manifest, entry, function, actor)
-    if _edition.own() != 2 and (name := ignored_parameter(function, actor is not None)) and not any(warning.endswith(HINT) for warning in manifest["warnings"]):
+    if _edition.own() < 2 and (name := ignored_parameter(function, actor is not None)) and not any(warning.endswith(HINT) for warning in manifest["warnings"]):
         manifest["warnings"].append("argument %s of %s %s" % (name, entry["name"], HINT))
 
 
 def describe_types(manifest: dict[str, list], entry: dict[str, Any], function: Callable, actor: type | None = None) -> None:
     """In edition 2, adds the input schema to a function's entry, and the warnings about its annotations to the manifest."""
-    if _edition.own() != 2:
+    if _edition.own() < 2:
         return
     from .bundled._values._declarations import declaration  # slow to import
     from .bundled._values._schema import schema_of
@@ -57,7 +57,7 @@ def ignored_parameter(function: Callable, method: bool) -> str:
     """Returns a parameter whose annotation edition 1 ignores, or "". It evaluates no annotation."""
     if hasattr(function, "__wrapped__"):  # the decorator may convert or supply the arguments
         return ""
-    for parameter in list(inspect.signature(function).parameters.values())[method:]:
+    for parameter in list(signature_of(function).parameters.values())[method:]:
         words = {word.rpartition(".")[2] for word in re.findall(r"[\w.]+", str(parameter.annotation))}
         if "Literal" not in words and not words <= UNCONVERTED:
             return parameter.name

@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 
 from .bundled._values import _edition, _strings
+from .bundled._values._introspection import signature_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -21,15 +22,15 @@ class Function:
         self.binary = getattr(function, "__binary__", False) is True
         self.forms: Any = None  # a _forms.Forms, once it is needed
         self.types: Any = None  # a _declarations.Declaration, in edition 2
-        if _edition.own() == 2:
+        if _edition.own() >= 2:
             from .bundled._values._declarations import declaration  # slow to import
 
             self.types = declaration(function, actor is not None)
         self.routes: tuple[str, ...] = ()
         self.strings: list[tuple[int, str]] = []  # position and name of the parameters that are declared as strings
         try:
-            parameters = inspect.signature(function).parameters
-            self.signature = name + str(inspect.signature(function))
+            parameters = signature_of(function).parameters
+            self.signature = name + str(signature_of(function))
         except (TypeError, ValueError):
             self.signature = name + "(...)"
             return

@@ -79,7 +79,7 @@ class Probes:
 
     def state_misfit(self, method: str, text: str) -> str:
         """Returns why a state does not have its declared types, or "". It does not read stored blobs."""
-        if self.results.edition != 2:
+        if self.results.edition < 2:
             return ""
         state = {name: references(value) for name, value in json.loads(text).items() if STORED not in json.dumps(value)}
         try:

@@ -5,19 +5,23 @@ from __future__ import annotations
 import os
 from importlib.util import find_spec
 
+# For each edition, a module in elasticcode/_values that older packages lack.
+FIRST_MODULES = {"2": "_registry.py", "3": "_introspection.py"}
+
 
 def has_table() -> bool:
     return os.environ.get("FLOW_PROJECT") == "1"
 
 
 def check_package(bundled: str) -> None:
-    """Rejects an elasticcode package that predates edition 2. bundled is the folder with the node's own copy."""
-    if os.environ.get("FLOW_EDITION") != "2":
+    """Rejects an elasticcode package that predates the project's edition. bundled is the folder with the node's own copy."""
+    edition = os.environ.get("FLOW_EDITION", "")
+    if edition not in FIRST_MODULES:
         return
     spec = find_spec("elasticcode")
     folder = os.path.dirname(spec.origin or "") if spec else bundled
-    if not folder.startswith(bundled) and not os.path.exists(os.path.join(folder, "_values", "_registry.py")):
+    if not folder.startswith(bundled) and not os.path.exists(os.path.join(folder, "_values", FIRST_MODULES[edition])):
         raise ImportError(
-            "the elasticcode package in %s is too old for edition 2; remove it from the project, because workers provide "
-            "the package, or set edition = 1 in [tool.elasticcode]" % folder
+            "the elasticcode package in %s is too old for edition %s; remove it from the project, because workers provide "
+            "the package, or set edition = %d in [tool.elasticcode]" % (folder, edition, int(edition) - 1)
         )

@@ -150,7 +150,7 @@ class Activation:
             raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
         self._encode, self._store, self._durable = encode, store, transaction.durable
         self._declared: State | None = None
-        if _edition.own() == 2:
+        if _edition.own() >= 2:
             from .._values._declarations import state_of  # slow to import
 
             self._declared = state_of(transaction.actor)

@@ -15,6 +15,7 @@ from typing import Any, Callable, NamedTuple, TypeVar
 from .. import _worker
 from .._durable import _scope
 from .._values import _time
+from .._values._introspection import signature_of
 from ..errors import Refused
 
 T = TypeVar("T")
@@ -36,7 +37,7 @@ def batched(*, size: int = 32, wait: float | str | timedelta = "10ms") -> Callab
     delay = _time.milliseconds(wait, "wait") / 1000
 
     def decorate(function: Any) -> Any:
-        if not inspect.iscoroutinefunction(function) or len(inspect.signature(function).parameters) != 1:
+        if not inspect.iscoroutinefunction(function) or len(signature_of(function).parameters) != 1:
             raise TypeError("@batched requires an `async def` function with one parameter, which is the list of items")
         thread = threading.local()
 

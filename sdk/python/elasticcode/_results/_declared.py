@@ -38,7 +38,7 @@ class Declared:
         """Raises Refused if an argument would arrive different in edition 2."""
         if SCALARS.issuperset(map(type, positional)) and (not named or SCALARS.issuperset(map(type, named.values()))) or _editions.cached(self._socket) == 1:
             return
-        if (reason := self._declaration.check_arguments(positional, named)) and _editions.of(self._socket) == 2:
+        if (reason := self._declaration.check_arguments(positional, named)) and _editions.of(self._socket) >= 2:
             raise Refused(reason)
 
     def decode(self, text: str, network: _client.Network | None, what: str = "result") -> Any:
@@ -56,7 +56,7 @@ class Declared:
                     return value
             except _types.Misfit:
                 pass
-        if _editions.of(self._socket, network) != 2:
+        if _editions.of(self._socket, network) < 2:
             return in_edition1(_encoding.decode(text, network) if has_tags else value)
         try:
             return self._read(what, _encoding.decode(text, network, "Blob") if has_tags else value, _types.Reading(loads=has_tags, has_text=True))
@@ -68,7 +68,7 @@ class Declared:
         """Returns the result of a durable function's child."""
         from .._values._types import Reading  # slow to import
 
-        return self._read("result", value, Reading(durable=True)) if _editions.of(self._socket) == 2 else self._lenient(value)
+        return self._read("result", value, Reading(durable=True)) if _editions.of(self._socket) >= 2 else self._lenient(value)
 
     def _read(self, what: str, value: Any, reading: Any) -> Any:
         from .._values import _declarations, _types  # slow to import

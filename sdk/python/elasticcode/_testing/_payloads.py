@@ -31,7 +31,7 @@ def encode(value: Any, what: str, function: Any = None, blobs: Draft | None = No
             text = _encoding.encode(value, "the result", {_encoding.UPLOADS: _codec.Encoder(_codec.IN_DURABLE)}, hasattr(function, "__binary__"), edition)
         else:
             text = _signature.stored(value, "the result", function)
-        if edition != 2:
+        if edition < 2:
             _check.check_string_keys(value)
     except Refused as refusal:
         raise Rejected(str(refusal).replace("the result", "the " + what, 1)) from None

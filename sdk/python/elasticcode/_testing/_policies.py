@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import inspect
 import json
 from collections.abc import Mapping
 from typing import Any, Callable
 
 from .._settings_table import TASK
+from .._values._introspection import signature_of
 from .._values._time import milliseconds
 from ._failures import type_name
 from ._payloads import Json, arguments_of
@@ -53,7 +53,7 @@ def ordering_key(settings: Mapping[str, Any], function: Callable[..., Any], requ
         return None
     positional, named = arguments_of(request, json.loads)
     try:
-        bound = inspect.signature(function).bind_partial(*positional, **named)
+        bound = signature_of(function).bind_partial(*positional, **named)
         bound.apply_defaults()
         value: Any = bound.arguments
         for field in settings["per"].split("."):

@@ -12,7 +12,7 @@ from typing import Any
 
 
 def edition(functions: Iterable[Any]) -> int:
-    """Returns 2 if one of the functions is in a project of that edition."""
+    """Returns the latest edition among the functions' projects."""
     names = {getattr(inspect.unwrap(function) if inspect.isfunction(function) else function, "__module__", "") for function in functions}
     files = [getattr(sys.modules.get(name), "__file__", None) for name in names]
     return max((_edition_in(Path(file).resolve().parent) for file in files if file), default=1)
@@ -36,6 +36,6 @@ def _declared(text: str) -> int:
         import tomllib
 
         table = tomllib.loads(text).get("tool", {}).get("elasticcode")
-        return 0 if table is None else 1 if table.get("edition") == 1 else 2
+        return 0 if table is None else int(table["edition"]) if table.get("edition") in (1, 3) else 2
     found = re.search(r"^[ \t]*\[\s*tool\s*\.\s*elasticcode\s*\](.*?)(?=^[ \t]*\[|\Z)", text, re.MULTILINE | re.DOTALL)
-    return 0 if found is None else 1 if re.search(r"^\s*edition\s*=\s*1\b", found[1], re.MULTILINE) else 2
+    return 0 if found is None else int(named[1]) if (named := re.search(r"^\s*edition\s*=\s*([13])\b", found[1], re.MULTILINE)) else 2

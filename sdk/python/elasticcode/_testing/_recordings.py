@@ -182,11 +182,11 @@ class _Replay:
         def revive(values: list[Any]) -> list[Any]:
             if durable:
                 return list(_codec.revive(values, Source(), "lazy"))
-            positional, named = Forms(self._function).apply(values[:-1], values[-1], lambda value, form: _encoding.revive(value, None, "Blob" if _edition.own() == 2 else form))
+            positional, named = Forms(self._function).apply(values[:-1], values[-1], lambda value, form: _encoding.revive(value, None, "Blob" if _edition.own() >= 2 else form))
             return [*positional, named]
 
         positional, named = self._types.read_call(revive(json.loads(text)), text, revive if PREFIX in self._arguments else None, durable)
-        if _edition.own() != 2:
+        if _edition.own() < 2:
             _strings.keep(_strings.parameters(self._function), positional, named, text)
         if self._cls is not None and positional:
             del positional[0]

@@ -11,12 +11,13 @@ from .._transport import _client, _encoding
 from .._values import _edition
 from .._values._declarations import Declaration, declaration
 from .._values._forms import Forms
+from .._values._introspection import signature_of
 from .._values._types import Reading
 
 
 def _signature(function: Callable[..., Any]) -> inspect.Signature | None:
     try:
-        return inspect.signature(function, follow_wrapped=False)  # a decorator may supply some arguments itself
+        return signature_of(function, follow_wrapped=False)  # a decorator may supply some arguments itself
     except (TypeError, ValueError):
         return None
 
@@ -35,7 +36,7 @@ def tables(function: Any) -> dict[str, int]:
     """Returns the parameters that convert=True converts to pandas DataFrames, as Tasks/GetEdition does."""
     if "__converts__" not in getattr(function, "__dict__", ()):
         return {}
-    takes = inspect.signature(function)
+    takes = signature_of(function)
     given = [p for p in takes.parameters.values() if p.name not in _of_worker(takes)]
     return {
         p.name: -1 if p.kind is p.KEYWORD_ONLY else position
@@ -71,7 +72,7 @@ def _in_form(value: Any, form: str) -> Any:
 
 def types(function: Callable[..., Any], method: bool = False) -> Declaration:
     """Returns the types that a worker would apply to a function. Edition 1 has none."""
-    return declaration(function if _edition.own() == 2 else _undeclared, method)
+    return declaration(function if _edition.own() >= 2 else _undeclared, method)
 
 
 def _undeclared(*args: Any, **named: Any) -> Any: ...

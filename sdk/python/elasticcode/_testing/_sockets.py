@@ -12,6 +12,7 @@ from typing import Any, Callable, NoReturn, Union
 
 from .._durable._transaction import actor_name
 from .._settings import canonical
+from .._values._introspection import signature_of
 from ..actors import full_name, methods_of
 from ..errors import Refused
 from ..tree import Tree
@@ -25,7 +26,7 @@ class Method:
     def __init__(self, cls: type, name: str) -> None:
         self.cls, self.function = cls, getattr(cls, name)
         self.actor = full_name(cls)
-        takes = inspect.signature(self.function, follow_wrapped=False)
+        takes = signature_of(self.function, follow_wrapped=False)
         first, *rest = takes.parameters.values()
         self.__signature__ = takes.replace(parameters=[first.replace(name="actor_id"), *rest])
 

@@ -49,7 +49,7 @@ def _ask(socket: str, network: _client.Network, patience: float) -> _Answer:
         return answer
     try:
         response = network.ask("Tasks/GetEdition", {"socket": socket}, patience=0 if answer else patience)
-        answer = _Answer(int(response.get("edition", 1)), response.get("tables", {}))
+        answer = _Answer(int(response.get("projectEdition") or response.get("edition", 1)), response.get("tables", {}))
     except _client.Unsupported:
         answer = _FIRST
     except (NotFound, Denied):  # the call itself reports these
@@ -64,8 +64,8 @@ def _ask(socket: str, network: _client.Network, patience: float) -> _Answer:
 
 
 def of_any(sockets: Iterable[str], network: _client.Network | None = None) -> int:
-    """Returns the edition of a workflow, which is 2 if any of its sockets has that edition."""
-    return _edition.own() or (2 if any(of(socket, network) == 2 for socket in sockets) else 1)
+    """Returns the edition of a workflow, which is the latest one among its sockets."""
+    return _edition.own() or max((of(socket, network) for socket in sockets), default=1)
 
 
 def cached(socket: str) -> int:

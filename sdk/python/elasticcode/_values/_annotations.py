@@ -16,6 +16,7 @@ from typing import Any
 
 from ._binary import Content, Data, Reference, data_kind
 from ._containers import Collection, DataClass, Field, Mapping, NamedItems, Record, Tuple, TypedItems
+from ._introspection import annotations_of
 from ._models import Model
 from ._registry import REGISTERED
 from ._types import ANY, NONE, Choice, Misfit, Parsed, Primitive, Recursion, Registered, Type, Union, Unsupported, parse_time
@@ -181,15 +182,6 @@ def special_name(hint: Any) -> str:
     """Returns the name of a form such as Literal, from either typing or typing_extensions."""
     is_special = (hint if isinstance(hint, type) else type(hint)).__module__ in ("typing", "typing_extensions") and typing.get_origin(hint) is None
     return str(getattr(hint, "_name", None) or isinstance(hint, type) and hint.__name__ or "") if is_special else ""
-
-
-def annotations_of(cls: type) -> dict[str, Any]:
-    if sys.version_info >= (3, 14):
-        import annotationlib
-
-        return annotationlib.get_annotations(cls, format=annotationlib.Format.FORWARDREF)
-    found = vars(cls).get("__annotations__")
-    return found if isinstance(found, dict) else {}
 
 
 def _model_fields(cls: Any) -> dict[str, Any]:

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from ._annotations import Scope, special_name
 from ._containers import Collection
+from ._introspection import signature_of
 from ._registry import REGISTERED
 from ._rejection import Rejected
 from ._tags import is_blob, is_data
@@ -50,7 +51,7 @@ class Declaration:
 
     def _compile(self, function: Any) -> None:
         try:
-            signature, inner = inspect.signature(function), inspect.unwrap(function)
+            signature, inner = signature_of(function), inspect.unwrap(function)
         except (TypeError, ValueError):
             return
         inner = inner.func if isinstance(inner, functools.partial) else inner

@@ -19,6 +19,7 @@ from typing import Any, Callable
 from uuid import UUID
 
 from . import _edition
+from ._introspection import signature_of
 
 _UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))  # `X | Y` is new in Python 3.10
 # Annotations are resolved at the first call, when the module has defined all their names.
@@ -26,10 +27,10 @@ _hints = functools.lru_cache(maxsize=1024)(typing.get_type_hints)
 
 
 def converting(function: Callable[..., Any]) -> Callable[..., Any]:
-    signature = inspect.signature(function)
+    signature = signature_of(function)
 
     def call(*args: Any, **named: Any) -> Any:
-        if _edition.own() == 2:
+        if _edition.own() >= 2:
             return function(*args, **named)
         bound, hints = signature.bind(*args, **named), _hints(function)
         for name, value in bound.arguments.items():

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-import inspect
 import re
+
+from ._introspection import signature_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -25,7 +26,7 @@ class Forms:
         self._forms: dict[int | str, str] = {}
         self._other_positional = self._other_named = ""
         try:
-            parameters = inspect.signature(function).parameters.values()
+            parameters = signature_of(function).parameters.values()
         except (TypeError, ValueError):
             return
         for position, parameter in enumerate(parameters):

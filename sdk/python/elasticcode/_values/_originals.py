@@ -9,10 +9,10 @@ import re
 from collections import Counter
 
 from . import _formats
-from ._annotations import annotations_of
 from ._codec import Content, Encoder, is_stored, revive, revive_tag
 from ._files import CHUNK, Blob, File, Source, received_directory
 from ._forms import form_of
+from ._introspection import annotations_of
 from ._tags import BLOB, DIRECTORY, STORED
 
 TYPE_CHECKING = False
@@ -136,7 +136,7 @@ def read_state(cls: type, state: dict[str, Any], source: Source, edition: int) -
     attributes then load. In edition 1, only the stored blobs of an attribute that is declared Blob or File do.
     """
     originals = Originals(state, source)
-    declared = {} if edition == 2 else {name: hint for base in reversed(cls.__mro__) for name, hint in annotations_of(base).items()}
+    declared = {} if edition >= 2 else {name: hint for base in reversed(cls.__mro__) for name, hint in annotations_of(base).items()}
     for name, value in state.items():
-        state[name] = revive(value, source, "Blob" if edition == 2 else "lazy" if form_of(declared.get(name)) in ("Blob", "File") else "")
+        state[name] = revive(value, source, "Blob" if edition >= 2 else "lazy" if form_of(declared.get(name)) in ("Blob", "File") else "")
     return originals

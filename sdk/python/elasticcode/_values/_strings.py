@@ -4,9 +4,10 @@ rules on imports.
 
 from __future__ import annotations
 
-import inspect
 import json
 import sys
+
+from ._introspection import signature_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -20,7 +21,7 @@ def parameters(function: Callable[..., Any]) -> list[tuple[int, str]]:
     """Returns the position and name of each parameter that is declared as a string."""
     if hasattr(function, "__wrapped__"):  # a decorator can shift the arguments
         return []
-    declared = enumerate(inspect.signature(function).parameters.values())
+    declared = enumerate(signature_of(function).parameters.values())
     return [(sys.maxsize if p.kind == p.KEYWORD_ONLY else at, p.name) for at, p in declared if p.kind not in (p.VAR_POSITIONAL, p.VAR_KEYWORD) and str(p.annotation) in _STRING]
 
 

@@ -96,7 +96,7 @@ class Writer:
     def _is_second(self) -> bool:
         if callable(self._edition):
             self._edition = self._edition()
-        return self._edition == 2
+        return self._edition >= 2
 
     def _is_old_worker(self) -> bool:
         return self.returns and self._edition == 1
@@ -211,7 +211,7 @@ class Writer:
             return str(value).strip("()")
         if is_a(value, "zoneinfo.ZoneInfo") and value.key and self._is_second():
             return value.key
-        if self._fallback is not None and self._edition == 2:
+        if self._fallback is not None and self._edition in (2, 3):
             try:
                 return self._fallback(value)
             except ValueError:
@@ -219,7 +219,7 @@ class Writer:
         self._unknown(value)
 
     def _unknown(self, value: Any) -> NoReturn:
-        advice = _remedy(value, self.returns, self._edition == 2)
+        advice = _remedy(value, self.returns, self._edition in (2, 3))
         if not self.returns:
             raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable{advice}")
         self._refuse(f"is of type {type_name(type(value))}, which is not JSON{advice}")
@@ -237,7 +237,7 @@ class Writer:
             failure = error
         own: set[str] = set()
         if self._edition != 1 and is_model(value):
-            members = value.model_dump(by_alias=False, warnings=False) if failure or self._edition == 2 else vars(value)
+            members = value.model_dump(by_alias=False, warnings=False) if failure or self._edition in (2, 3) else vars(value)
             is_root = getattr(value, "__pydantic_root_model__", False)
             members = {"root": value.root} if is_root else members if isinstance(members, dict) else {}
             own = {name for name, member in members.items() if self._writes_itself(member, failure is not None) and hasattr(value, name)}
@@ -259,7 +259,7 @@ class Writer:
         if registration(type(value)):
             return True
         if isinstance(value, (set, frozenset)):
-            return failed or self._edition == 2
+            return failed or self._edition in (2, 3)
         if isinstance(value, dict) or is_model(value):
             value = list((value if isinstance(value, dict) else vars(value)).values())
         if isinstance(value, (list, tuple)) or is_a(value, "collections.deque"):
