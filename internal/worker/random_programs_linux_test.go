@@ -41,7 +41,7 @@ func (s *subject) execute(w Work) *Done {
 	return expect[*Done](s)
 }
 
-const latestReplayVersion = 2
+const latestReplayVersion = 3
 
 func newJournal(s *subject, function string, arguments ...string) *journal {
 	s.calls++

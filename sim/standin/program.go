@@ -53,6 +53,7 @@ type instance struct {
 	deadline int64
 	awaited  *messages.Awaited
 	newWait  bool                  // the wait for an event began in this turn
+	held     bool                  // the turn has postponed an input
 	inputs   []*messages.TurnInput // received, and not delivered yet
 	events   []*messages.TurnInput // delivered, and not consumed by a wait
 	orphans  []*messages.JournalRef
@@ -86,7 +87,7 @@ func Replay(turns []*messages.Start) (ends []*messages.Complete) {
 
 // run runs a turn as docs/internals/worker-protocol.md specifies.
 func (in *instance) run(t *messages.Turn) *messages.Complete {
-	in.turns, in.now, in.newWait, in.replies = t.Number, t.Time, false, nil
+	in.turns, in.now, in.newWait, in.held, in.replies = t.Number, t.Time, false, false, nil
 	if in.inputs = append(in.inputs, t.Inputs...); in.version() >= 2 {
 		slices.SortStableFunc(in.inputs, func(a, b *messages.TurnInput) int { return cmp.Compare(a.Time, b.Time) })
 	}
@@ -96,6 +97,9 @@ func (in *instance) run(t *messages.Turn) *messages.Complete {
 	}
 
 	end := &messages.Complete{Outcome: messages.Outcome_SUSPENDED, Changes: &messages.Changes{Deadline: in.deadline}}
+	if in.held {
+		end.Changes.Deadline = t.Time
+	}
 	if in.end != nil {
 		end = in.end
 		end.Changes.Orphans = in.orphans
@@ -107,12 +111,12 @@ func (in *instance) run(t *messages.Turn) *messages.Complete {
 	for _, r := range c.Requests {
 		r.Awaited = slices.Contains(in.open, r.Number)
 	}
-	if in.awaited != nil {
+	if in.unanswered() {
 		c.Awaits = []*messages.Awaited{in.awaited}
 	}
 	if in.end != nil {
 		c.Unread = in.unread
-		for _, e := range in.events {
+		for _, e := range slices.Concat(in.events, in.inputs) {
 			c.Unread = append(c.Unread, &messages.JournalRef{Number: e.Number})
 		}
 	}
@@ -141,26 +145,46 @@ func (in *instance) version() uint32 { return max(in.start.Turn.Version, 1) }
 
 // next fires the timer or delivers the next input. It returns false if the turn has ended.
 func (in *instance) next(t *messages.Turn) bool {
-	until := t.Time
-	if len(in.inputs) > 0 {
-		if until = in.inputs[0].Time; in.version() >= 2 {
+	// A program awaits one event at a time, so the order of answers to different events cannot matter.
+	until, i := t.Time, slices.IndexFunc(in.inputs, func(input *messages.TurnInput) bool {
+		return in.version() < 3 || input.Kind != messages.InputKind_INPUT_EVENT || in.awaits(input)
+	})
+	if i >= 0 {
+		if until = in.inputs[i].Time; in.version() >= 2 {
 			until-- // an input wins a tie
 		}
 	}
 	switch {
 	case in.deadline != 0 && in.deadline <= until:
-		if t.UnreadAnswers && in.newWait && in.awaited != nil || t.NextAnswer != 0 && t.NextAnswer <= in.deadline {
+		if in.mayLackAnswer(t, in.deadline) {
 			return false
 		}
 		in.observe("timer", in.now)
 		in.interrupt()
-	case len(in.inputs) > 0:
-		in.deliver(in.inputs[0])
-		in.inputs = in.inputs[1:]
+	case i >= 0:
+		if in.held = in.version() >= 3 && in.awaited != nil && in.mayLackAnswer(t, in.inputs[i].Time); in.held {
+			return false
+		}
+		in.deliver(in.inputs[i])
+		in.inputs = slices.Delete(in.inputs, i, i+1)
 	default:
 		return false
 	}
 	return true
+}
+
+// mayLackAnswer reports whether the next turn may receive an answer that arrived before a time.
+func (in *instance) mayLackAnswer(t *messages.Turn, time int64) bool {
+	return t.UnreadAnswers && in.newWait && in.unanswered() || t.NextAnswer != 0 && t.NextAnswer <= time
+}
+
+func (in *instance) awaits(input *messages.TurnInput) bool {
+	return in.awaited != nil && input.Event == in.awaited.Event
+}
+
+// unanswered reports whether the program needs an answer from the partition.
+func (in *instance) unanswered() bool {
+	return in.awaited != nil && (in.version() < 3 || !slices.ContainsFunc(in.inputs, in.awaits))
 }
 
 // interrupt ends the step's wait for a timer or event, and cancels the children that it awaits. The
@@ -234,7 +258,7 @@ func (in *instance) settle() {
 
 // consume ends the wait for an event if an answer has been delivered.
 func (in *instance) consume() {
-	i := slices.IndexFunc(in.events, func(e *messages.TurnInput) bool { return in.awaited != nil && e.Event == in.awaited.Event })
+	i := slices.IndexFunc(in.events, in.awaits)
 	if i >= 0 {
 		in.observe(in.events[i].Event, string(in.events[i].Value))
 		in.reply(in.events[i])

@@ -21,7 +21,7 @@ const (
 )
 
 // LatestVersion is the version of the replay rules that new rounds use.
-const LatestVersion = 2
+const LatestVersion = 3
 
 // maxInputBytes limits the inputs of a turn. A turn always receives at least one pending input.
 const maxInputBytes = messages.MaxInline
@@ -87,8 +87,12 @@ func prepare(ctx *apply.Context, p *processor.Processor, rec *call.Record, ofWor
 
 // plan fixes the time and the inputs of the next turn, and returns the inputs.
 func plan(ctx *apply.Context, rec *call.Record, h *journal.Head) (inputs []*messages.TurnInput) {
-	if h.Turns == 0 && ctx.Partition.Level >= messages.LevelReplay2 {
-		h.Version = LatestVersion
+	switch {
+	case h.Turns > 0:
+	case ctx.Partition.Level >= messages.LevelReplay3:
+		h.Version = 3
+	case ctx.Partition.Level >= messages.LevelReplay2:
+		h.Version = 2
 	}
 	h.Next = journal.Plan{Time: ctx.Now, Through: h.Delivered, ShouldContinue: h.NearlyFull(),
 		UnreadAnswers: h.Version >= 2 && inbox.Of(rec.Call).Unread(ctx.Tx) > 0}

@@ -15,7 +15,7 @@ const { Transaction } = require('./transaction.cjs');
 
 /**
  * @typedef {import('./transaction.cjs').Request} Request
- * @typedef {{kind: string, number: number, time?: number, request?: number, state?: string, value?: unknown, error?: import('elasticcode/lib/errors.cjs').Failure, event?: string, reason?: string, ask?: string}} Input
+ * @typedef {{kind: string, number: number, time?: number, request?: number, state?: string, value?: unknown, error?: import('elasticcode/lib/errors.cjs').Failure, event?: string, order?: number, reason?: string, ask?: string}} Input
  * @typedef {InstanceType<typeof Wait>} AnyWait
  * @typedef {(enter: (code: () => unknown) => unknown) => unknown} Closure passes a step's code to enter, in the asynchronous context of its step()
  */
@@ -74,6 +74,10 @@ class Execution extends Transaction {
   replies = new Replies();
   /** What the callers of shield() await, until its code has ended. @type {Set<AnyWait>} */
   shielded = new Set();
+  /** The children that the call's cancellation has cancelled, until they end. From version 3 on. @type {Set<Child>} */
+  stopping = new Set();
+  /** These deliver the cancellation to the function, once no child is stopping. @type {(() => void)[]} */
+  interruptions = [];
   /** By digest and ordinal, oldest first. @type {Map<string, Child>} */
   unsent = new Map();
   /** The requests that have no outcome yet, by number. @type {Map<number, Child>} */
@@ -191,10 +195,15 @@ class Execution extends Transaction {
   event(name, timeout, question, reply) {
     const expired = () => ({ error: remoteError({ type: 'timeout', message: `no answer to ${name} within ${(timeout ?? 0) / 1000} s` }) });
     const received = this.wait(name, timeout, expired, { question, replies: reply && true });
-    if (!reply) return received;
+    if (!reply) return this.shields.markEvent(received);
     const handled = received.then((input) => this.replies.handle(input, reply, (error) => this.cancelled && error instanceof Cancelled));
     handled.catch(() => {}); // like every wait, it is not an unhandled rejection
     return Object.assign(handled, { cancel: received.cancel });
+  }
+
+  /** Returns the names of the events that have an open wait. */
+  awaitedEvents() {
+    return new Set([...this.waits.values()].flatMap(({ event }) => event ?? []));
   }
 
   /** Returns the outcome of a wait that consumes an answer. A wait with a handler gets the whole input. @param {Input} input @param {boolean} [hasHandler] */
@@ -238,12 +247,15 @@ class Execution extends Transaction {
 
   /** Ends an open sleep or wait for an event. @param {AnyWait} wait @param {{value?: unknown, error?: Error}} outcome */
   close(wait, outcome) {
-    const open = this.waits.get(wait);
-    if (!open) return;
-    this.waits.delete(wait);
+    if (this.withdraw(wait)) wait.settle(outcome);
+  }
+
+  /** Keeps timers and answers from ending a wait, and reports whether it was open. @param {AnyWait} wait */
+  withdraw(wait) {
+    const timer = this.waits.get(wait)?.timer;
+    if (timer) timer.fire = null;
     this.newWaits.delete(wait);
-    if (open.timer) open.timer.fire = null;
-    wait.settle(outcome);
+    return this.waits.delete(wait);
   }
 
   now() {
@@ -296,20 +308,35 @@ class Execution extends Transaction {
     child.outcome = state === 'FINISHED' ? { value } : { error: remoteError(failure) };
     if (child.outcome.error) Object.defineProperty(child.outcome.error, REQUEST, { value: request });
     if (!this.running) return;
-    if (child.interruption) for (const { reject } of child.waiters.splice(0)) reject(child.interruption);
+    if (child.interruption) {
+      this.stopping.delete(child);
+      this.interruptWaiters(child, child.interruption);
+      this.resumeInterrupted();
+    }
     child.wake();
   }
 
-  /** Cancels everything that the function awaits outside a shield. A child's waiters resume when it has ended. @param {Error} error */
+  /** Cancels everything that the function awaits outside a shield. The waiters resume when the children have ended. @param {Error} error */
   interrupt(error) {
     this.cancelled = true;
     for (const child of [...this.open.values(), ...this.unsent.values()]) {
       if (!child.interruptible()) continue;
       child.interruption = error;
+      if (this.version >= 3 && !child.request.kind?.startsWith('answer')) this.stopping.add(child); // an answer has no outcome
       this.cancel(child);
     }
-    for (const wait of [...this.waits.keys()]) if (wait.interruptible()) this.close(wait, { error });
-    for (const wait of this.shielded) if (wait.interruptible()) this.abandon(wait, error);
+    for (const wait of [...this.waits.keys()]) if (wait.interruptible() && this.withdraw(wait)) this.interruptions.push(() => wait.settle({ error }));
+    for (const wait of this.shielded) if (wait.interruptible()) this.interruptWaiters(wait, error);
+    this.resumeInterrupted();
+  }
+
+  /** @param {AnyWait} wait @param {Error} error */
+  interruptWaiters(wait, error) {
+    for (const { reject } of wait.waiters.splice(0)) this.interruptions.push(() => reject(error));
+  }
+
+  resumeInterrupted() {
+    if (!this.stopping.size) for (const resume of this.interruptions.splice(0)) resume();
   }
 }
 

@@ -7,7 +7,7 @@ const { BadResult } = require('elasticcode/lib/values.cjs');
 const { REQUEST } = require('./execution.cjs');
 const { MAX_REQUESTS, requestJSON, sizeOf } = require('./transaction.cjs');
 
-const VERSION = 2; // the latest; a round keeps the version that it started with
+const VERSION = 3; // the latest; a round keeps the version that it started with
 const RUNTIME = `node ${parseInt(process.versions.node)}`;
 const MAX_TURN_BYTES = 256 << 10; // of the arguments that one turn sends
 const MAX_AWAITS = 256;
@@ -55,6 +55,15 @@ function requestOf(thrown) {
   return 0;
 }
 
+/** Sorts inputs by time. From version 3 on, answers of the same time are in the order of their arrival. @param {import('./execution.cjs').Input[]} inputs @param {number} version */
+function inOrder(inputs, version) {
+  inputs.sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
+  if (version < 3) return inputs;
+  const answers = inputs.filter((input) => input.event).sort((a, b) => (a.time ?? 0) - (b.time ?? 0) || (a.order ?? 0) - (b.order ?? 0));
+  let next = 0;
+  return inputs.map((input) => (input.event ? answers[next++] : input));
+}
+
 /** The running function of one round. It cannot be used after a Stall. */
 class Coroutine {
   number = 0; // of the last turn
@@ -63,6 +72,7 @@ class Coroutine {
   lastRequest = 0;
   /** Received, but not delivered yet. @type {import('./execution.cjs').Input[]} */
   inputs = [];
+  postponed = false; // the last turn ended before an input that an older answer may precede
   /** @type {{value: unknown, threw: boolean} | null} */
   end = null;
 
@@ -85,8 +95,7 @@ class Coroutine {
     if (execution.unsent.size) members.push('"more":true');
     else if (this.end && !execution.steps.size) return this.ending(this.end, members);
     const awaits = [];
-    for (const [wait, { event, since, timer, question, replies }] of execution.waits) {
-      if (!event || awaits.length === MAX_AWAITS) continue;
+    for (const [wait, { event, since, timer, question, replies }] of this.unanswered().slice(0, MAX_AWAITS)) {
       const text = JSON.stringify({ event, since, until: timer?.deadline, line: String(wait.site), replies });
       awaits.push(question ? `${text.slice(0, -1)},"question":${question}}` : text);
     }
@@ -126,11 +135,12 @@ class Coroutine {
     execution.newWaits.clear();
     execution.replies.made.length = 0;
     this.inputs.push(...(turn.inputs ?? []));
-    if (execution.version >= 2) this.inputs.sort((a, b) => (a.time ?? 0) - (b.time ?? 0));
+    if (execution.version >= 2 && this.inputs.length > 1) this.inputs = inOrder(this.inputs, execution.version);
+    this.postponed = false;
     try {
       if (first) {
         const ends = (/** @type {boolean} */ threw) => (/** @type {unknown} */ value) => {
-          execution.shields.after(() => {
+          execution.shields.after(threw || execution.version < 3, () => {
             if (!execution.running) return execution.forbid('continue between turns');
             this.end = { value, threw };
             execution.stop();
@@ -148,19 +158,43 @@ class Coroutine {
   }
 
   /** Fires the next timer or delivers the next input. Returns false if the turn has ended. @param {Turn} turn */
-  next({ time, unread_answers: unreadAnswers, next_answer: nextAnswer = Infinity }) {
+  next(turn) {
     const { execution, inputs } = this;
-    const until = inputs.length ? (inputs[0].time ?? 0) - (execution.version >= 2 ? 1 : 0) : time; // an input wins a tie
+    const { version } = execution;
+    /** @type {Set<string> | undefined} */
+    let events;
+    // From version 3 on, an answer stays in the queue until it is awaited.
+    const index = inputs.findIndex(({ event }) => version < 3 || !event || (events ??= execution.awaitedEvents()).has(event));
+    const time = inputs[index]?.time ?? 0;
+    const until = index < 0 ? turn.time : time - (version >= 2 ? 1 : 0); // an input wins a tie
     const deadline = this.deadline();
     if (deadline && deadline <= until) {
-      // The next turn may receive an answer that arrived before the deadline.
-      if ((unreadAnswers && execution.newWaits.size) || nextAnswer <= deadline) return false;
+      if (this.mayLackAnswer(turn, deadline)) return false;
       execution.timers.fire();
       return true;
     }
-    const input = inputs.shift();
-    if (input) execution.deliver(input);
-    return Boolean(input);
+    if (index < 0) return false;
+    this.postponed = version >= 3 && this.mayLackAnswer(turn, time) && execution.awaitedEvents().size > 0;
+    if (!this.postponed) execution.deliver(inputs.splice(index, 1)[0]);
+    return !this.postponed;
+  }
+
+  /** Reports whether the next turn may receive an answer that arrived before a time. @param {Turn} turn @param {number} time */
+  mayLackAnswer({ unread_answers: unreadAnswers = false, next_answer: nextAnswer = Infinity }, time) {
+    const { newWaits } = this.execution;
+    return nextAnswer <= time || (unreadAnswers && newWaits.size > 0 && this.unanswered().some(([wait]) => newWaits.has(wait)));
+  }
+
+  /** Returns the waits for events. From version 3 on, it omits those whose answers are in the queue. */
+  unanswered() {
+    /** @type {Map<string | undefined, number>} */
+    const answers = new Map();
+    if (this.execution.version >= 3) for (const { event } of this.inputs) answers.set(event, (answers.get(event) ?? 0) + 1);
+    return [...this.execution.waits].filter(([, { event }]) => {
+      const left = answers.get(event) ?? 0;
+      if (left) answers.set(event, left - 1);
+      return event && !left;
+    });
   }
 
   /** Runs the function until all of it waits. */
@@ -188,7 +222,7 @@ class Coroutine {
   }
 
   deadline() {
-    return this.execution.timers.next()?.deadline ?? 0;
+    return this.postponed ? this.execution.time : (this.execution.timers.next()?.deadline ?? 0);
   }
 
   /** Numbers the oldest unsent requests that fit in a turn, and returns their JSON. */
@@ -221,7 +255,7 @@ class Coroutine {
     const { failed, cancelled, continuation, unread } = this.execution;
     const orphans = failed.filter((child) => !child.retrieved).map((child) => child.number);
     if (orphans.length) members.push(`"orphans":[${orphans.sort((a, b) => a - b)}]`);
-    const numbers = [...unread.values()].flat().map((input) => input.number);
+    const numbers = [...unread.values(), this.inputs].flat().map((input) => input.number);
     if (numbers.length) members.push(`"unread":[${numbers.sort((a, b) => a - b)}]`);
     if (threw && cancelled && value instanceof Cancelled) return { state: 'cancelled', members };
     if (threw) return { state: 'failed', members: [...members, `"escaped":${requestOf(value)}`], value };

@@ -14,27 +14,50 @@ const protects = (shield) => shield !== undefined && (shield.open || protects(sh
 /** The shields of one round. */
 class Shields {
   #open = 0; // those that delay the end of the call
+  #bare = 0; // those of them whose code has returned the value of an event() without a handler
+  #awaitsBare = true;
+  /** @type {WeakSet<object>} */
+  #events = new WeakSet();
   /** Ends the call. It is set when the function has returned or thrown. @type {(() => void) | null} */
   end = null;
 
-  /** Runs code in a new shield. @param {() => unknown} code @param {(outcome: {value?: unknown, error?: any}) => void} done */
+  /** Records the value of an event() without a handler. @template {object} T @param {T} pending */
+  markEvent(pending) {
+    this.#events.add(pending);
+    return pending;
+  }
+
+  /** Runs code in a new shield. @param {() => any} code @param {(outcome: {value?: unknown, error?: any}) => void} done */
   run(code, done) {
     const shield = { open: true, outer: current.getStore() };
     const delays = !this.end || protects(shield.outer) ? 1 : 0; // a loop that outlives the function must not keep the call open
+    let bare = 0;
+    const start = async () => {
+      const value = code();
+      if (this.#events.has(value)) this.#bare += bare = delays;
+      return value;
+    };
     const close = (/** @type {{value?: unknown, error?: any}} */ outcome) => {
+      const delayed = this.#delayEnd();
       shield.open = false;
       this.#open -= delays;
-      if (delays && !this.#open) this.end?.();
+      this.#bare -= bare;
+      if (delayed && !this.#delayEnd()) this.end?.();
       done(outcome);
     };
     this.#open += delays;
-    current.run(shield, async () => code()).then((value) => close({ value }), (error) => close({ error }));
+    current.run(shield, start).then((value) => close({ value }), (error) => close({ error }));
   }
 
-  /** Calls end when all shields have ended. @param {() => void} end */
-  after(end) {
+  #delayEnd() {
+    return this.#open > (this.#awaitsBare ? 0 : this.#bare);
+  }
+
+  /** Calls end when the shields have ended. @param {boolean} awaitsBare whether to wait for those that only await an event @param {() => void} end */
+  after(awaitsBare, end) {
+    this.#awaitsBare = awaitsBare;
     this.end = end;
-    if (!this.#open) end();
+    if (!this.#delayEnd()) end();
   }
 }
 

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 def install() -> None:
     _hash_gathers()
+    _join_cancelled_gathers()
     _order_awaitables()
     _forbid_anyio_threads()
 
@@ -33,6 +34,30 @@ def _hash_gathers() -> None:
         return previous(future)  # type: ignore[no-any-return]
 
     cls.__hash__ = __hash__
+
+
+def _join_cancelled_gathers() -> None:
+    """Makes a cancelled gather() raise only when all its members have ended, from version 3 on.
+
+    asyncio raises after the first one, so a compensation would overtake the other children. Until the gather is done,
+    asyncio sets an exception for each member that raises, and for the last member in any case.
+    """
+    cls = asyncio.tasks._GatheringFuture  # type: ignore[attr-defined]
+    previous = cls.set_exception
+
+    def set_exception(future: Any, error: BaseException) -> None:
+        loop = future.get_loop()
+        if isinstance(loop, TurnLoop) and loop.version >= 3 and future._cancel_requested:
+            if not hasattr(future, "_flow_cancellation"):
+                future._flow_cancellation = error, list(future._children)
+            error, members = future._flow_cancellation
+            while members and members[-1].done():
+                members.pop()
+            if members:
+                return
+        previous(future, error)
+
+    cls.set_exception = set_exception
 
 
 class _OrderedSet(set):  # type: ignore[type-arg]

@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import json
 import sys
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Coroutine
 from contextvars import copy_context
 from itertools import islice
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
     Json = Mapping[str, Any]
 
-VERSION = 2  # the latest; a round keeps the version that it started with
+VERSION = 3  # the latest; a round keeps the version that it started with
 RUNTIME = f"python {sys.version_info[0]}.{sys.version_info[1]}"
 _MAX_TURN_BYTES = 256 << 10  # of the arguments that one turn sends
 _MAX_AWAITS = 256
@@ -62,6 +62,7 @@ class Execution(Operations):
         self._sent: list[Request] = []  # in the last live turn
         self._last_request = 0
         self._inputs: deque[Json] = deque()  # received, but not delivered yet
+        self._postponed = False  # the last turn ended before an input that an older answer may precede
 
     def run(self, turn: Json) -> Ending:
         """Runs a new turn."""
@@ -82,8 +83,8 @@ class Execution(Operations):
             members.append(f'"deadline":{deadline}')
         elif not (self._sent or self._open or self._waits):
             self._position().check_locks()
-        if self._waits:
-            members.append(f'"awaits":[{",".join(map(wait_json, islice(self._waits.values(), _MAX_AWAITS)))}]')
+        if waits := self._unanswered():
+            members.append(f'"awaits":[{",".join(map(wait_json, islice(waits.values(), _MAX_AWAITS)))}]')
         if awaited := self._awaited():
             members.append('"waits":' + dumps(awaited))
         members.append('"line":' + dumps(self._position().line()))
@@ -131,9 +132,10 @@ class Execution(Operations):
         self.replies.clear()
         self._new_waits.clear()
         self._items, self._item_bytes = [], 0
+        self._postponed = False
         self._inputs += turn.get("inputs", ())
         if self.version >= 2 and len(self._inputs) > 1:
-            self._inputs = deque(sorted(self._inputs, key=lambda received: received.get("time", 0)))
+            self._inputs = _in_order(self._inputs, self.version)
         try:
             with loop:
                 if self._main is None:
@@ -149,18 +151,54 @@ class Execution(Operations):
 
     def _next(self, turn: Json) -> bool:
         """Fires the next timer or delivers the next input. Returns False if the turn has ended."""
-        until = self.loop.now
-        if self._inputs:
-            until = self._inputs[0].get("time", 0) - (1 if self.version >= 2 else 0)  # an input wins a tie
+        index = self._first_deliverable()
+        time = until = self.loop.now
+        if index is not None:
+            time = self._inputs[index].get("time", 0)
+            until = time - (1 if self.version >= 2 else 0)  # an input wins a tie
         if 0 < (deadline := self._deadline()) <= until:
-            if self._new_waits and turn.get("unread_answers") or 0 < turn.get("next_answer", 0) <= deadline:
-                return False  # the next turn may receive an answer that arrived before the deadline
+            if self._may_lack_answer(turn, deadline):
+                return False
             self.loop.fire()
-        elif self._inputs:
-            self._deliver(self._inputs.popleft())
-        else:
+            return True
+        if index is None:
             return False
+        if self.version >= 3 and self._waits and self._may_lack_answer(turn, time):
+            self._postponed = True
+            return False
+        received = self._inputs[index]
+        del self._inputs[index]
+        self._deliver(received)
         return True
+
+    def _first_deliverable(self) -> int | None:
+        """Returns the index of the next input. From version 3 on, an answer stays in the queue until it is awaited."""
+        awaited = None
+        for index, received in enumerate(self._inputs):
+            if self.version < 3 or "event" not in received:
+                return index
+            awaited = awaited or {wait["event"] for wait in self._waits.values()}
+            if received["event"] in awaited:
+                return index
+        return None
+
+    def _may_lack_answer(self, turn: Json, time: int) -> bool:
+        """Reports whether the next turn may receive an answer that arrived before a time."""
+        if 0 < turn.get("next_answer", 0) <= time:
+            return True
+        return bool(self._new_waits and turn.get("unread_answers")) and not self._new_waits.isdisjoint(self._unanswered())
+
+    def _unanswered(self) -> dict[asyncio.Future[Any], dict[str, Any]]:
+        """Returns the waits for events. From version 3 on, it omits those whose answers are in the queue."""
+        if self.version < 3 or not self._inputs:
+            return self._waits
+        answers = Counter(received.get("event") for received in self._inputs)
+        waits = {}
+        for future, wait in self._waits.items():
+            answers[wait["event"]] -= 1
+            if answers[wait["event"]] < 0:
+                waits[future] = wait
+        return waits
 
     async def _call(self) -> None:
         program = self.program
@@ -191,6 +229,8 @@ class Execution(Operations):
             if self._leftovers:
                 return
             self._leftovers = loop.unshielded()
+            if self.version >= 3 and self._error is None and all(map(_is_bare_event, loop.tasks)):
+                self._leftovers = list(loop.tasks)  # no code is left to use their answers
             if not self._leftovers:
                 return
             for task in self._leftovers:
@@ -231,6 +271,8 @@ class Execution(Operations):
         return self._returned and not self.loop.tasks and not self._closures
 
     def _deadline(self) -> int:
+        if self._postponed:
+            return self.loop.now
         timer = self.loop.next_timer()
         return 0 if timer is None else timer.deadline
 
@@ -274,7 +316,7 @@ class Execution(Operations):
     def _end(self, members: list[str]) -> Ending:
         if self._unseen:
             members.append('"orphans":' + dumps(sorted(self._unseen)))
-        if unread := sorted(received["number"] for inputs in self._unread.values() for received in inputs):
+        if unread := sorted(received["number"] for inputs in (*self._unread.values(), self._inputs) for received in inputs):
             members.append('"unread":' + dumps(unread))
         error = self._error
         if error is None:
@@ -349,6 +391,25 @@ class CheckedExecution(Execution):
         if self._twin is not None:
             self._twin.discard()
             self._twin.loop.discard()  # even if it has ended, so that its lost exceptions are not printed
+
+
+def _in_order(inputs: deque[Json], version: int) -> deque[Json]:
+    """Sorts inputs by time. From version 3 on, answers of the same time are in the order of their arrival."""
+    by_time = sorted(inputs, key=lambda received: received.get("time", 0))
+    if version < 3:
+        return deque(by_time)
+    answers = iter(sorted((received for received in by_time if "event" in received), key=lambda answer: (answer.get("time", 0), answer.get("order", 0))))
+    return deque(next(answers) if "event" in received else received for received in by_time)
+
+
+def _is_bare_event(task: asyncio.Task[Any]) -> bool:
+    """Reports whether asyncio created a task for the value of an event() without a handler."""
+    coroutine = task.get_coro()
+    frame = getattr(coroutine, "cr_frame", None) or getattr(coroutine, "gi_frame", None)  # a generator before Python 3.12
+    if frame is None or frame.f_code.co_name != "_wrap_awaitable":
+        return False
+    awaitable = frame.f_locals["awaitable"]
+    return hasattr(type(awaitable), "__workflow__") and "event" in awaitable.document and getattr(awaitable, "_reply", None) is None
 
 
 def _tag(blob: Any) -> Any:

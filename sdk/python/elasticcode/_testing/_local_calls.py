@@ -497,7 +497,8 @@ class Scheduler:
             return  # the answer could as well have arrived just before the call's end
         if call.outcome is not None or not is_durable(call.function):
             raise Refused(f"call {call.id} {'does not run a durable function' if call.outcome is None else 'has completed'}, so it cannot receive events")
-        call.answers.setdefault(event, deque()).append({"kind": "event", "event": event, "time": self.now, **answer})
+        call.answered += 1
+        call.answers.setdefault(event, deque()).append({"kind": "event", "event": event, "time": self.now, "order": call.answered, **answer})
         self.offer(call)
 
     def fail_asks(self, call: LocalCall) -> None:
@@ -513,7 +514,8 @@ class Scheduler:
             if call.answers.get(name):
                 self._deliver(call, call.answers[name].popleft())
             elif name in self.events:
-                self._deliver(call, {"kind": "event", "event": name, **answer_of(self.events[name])})
+                call.answered += 1
+                self._deliver(call, {"kind": "event", "event": name, "order": call.answered, **answer_of(self.events[name])})
             else:
                 continue
             call.awaits.remove(wait)

@@ -74,6 +74,7 @@ class LocalCall:
         self.inputs: list[Json] = []
         self.received: list[Json] = []  # in this round
         self.answers: dict[str, deque[Json]] = {}  # that no turn has awaited yet
+        self.answered = 0  # the number of answers that it has accepted
         self.awaits: list[Json] = []
         self.asks: dict[str, LocalCall] = {}  # to which it has not replied, by ID
         self.cancelling = False
