@@ -71,13 +71,15 @@ func (x *GetEditionRequest) GetSocket() string {
 
 type GetEditionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// 1 or 2.
+	// 1, or 2 for every later edition. Earlier clients know only these values.
 	Edition uint32 `protobuf:"varint,1,opt,name=edition,proto3" json:"edition,omitempty"`
 	// In edition 1, the parameters that `convert=True` converts to pandas DataFrames. Each name maps
 	// to the parameter's position, from 0, or to -1 if it can only be passed by name.
-	Tables        map[string]int32 `protobuf:"bytes,2,rep,name=tables,proto3" json:"tables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Tables map[string]int32 `protobuf:"bytes,2,rep,name=tables,proto3" json:"tables,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// 1, 2 or 3. A node that does not know edition 3 omits this field.
+	ProjectEdition uint32 `protobuf:"varint,3,opt,name=project_edition,json=projectEdition,proto3" json:"project_edition,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetEditionResponse) Reset() {
@@ -122,6 +124,13 @@ func (x *GetEditionResponse) GetTables() map[string]int32 {
 		return x.Tables
 	}
 	return nil
+}
+
+func (x *GetEditionResponse) GetProjectEdition() uint32 {
+	if x != nil {
+		return x.ProjectEdition
+	}
+	return 0
 }
 
 type EvaluateRequest struct {
@@ -8104,7 +8113,9 @@ type FindCallsRequest struct {
 	PageToken string `protobuf:"bytes,10,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Looks up the calls submitted with this idempotency key, without a scan. All other fields are
 	// ignored.
-	Key           string `protobuf:"bytes,20,opt,name=key,proto3" json:"key,omitempty"`
+	Key string `protobuf:"bytes,20,opt,name=key,proto3" json:"key,omitempty"`
+	// The outbox row that has `key`. If the row cannot become a call, the request fails with the reason.
+	Row           *OutboxRow `protobuf:"bytes,21,opt,name=row,proto3" json:"row,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8216,6 +8227,87 @@ func (x *FindCallsRequest) GetKey() string {
 	return ""
 }
 
+func (x *FindCallsRequest) GetRow() *OutboxRow {
+	if x != nil {
+		return x.Row
+	}
+	return nil
+}
+
+// A row that a client has inserted into an outbox table.
+type OutboxRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The first 16 bytes of the SHA-256 hash of the column `args` followed by the column `kwargs`.
+	Digest []byte `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The time since the row was inserted, in milliseconds. Older dead letters belong to other rows.
+	Age int64 `protobuf:"varint,3,opt,name=age,proto3" json:"age,omitempty"`
+	// The row's arguments, to compare with those of the key's call. Leave them empty if they exceed
+	// 1 MiB. If the field is unset, nothing is compared.
+	Call          *RunRequest `protobuf:"bytes,4,opt,name=call,proto3" json:"call,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxRow) Reset() {
+	*x = OutboxRow{}
+	mi := &file_messages_api_proto_msgTypes[98]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutboxRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutboxRow) ProtoMessage() {}
+
+func (x *OutboxRow) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[98]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
+func (*OutboxRow) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
+}
+
+func (x *OutboxRow) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *OutboxRow) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+func (x *OutboxRow) GetAge() int64 {
+	if x != nil {
+		return x.Age
+	}
+	return 0
+}
+
+func (x *OutboxRow) GetCall() *RunRequest {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
 type FindCallsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The matching calls, including their results.
@@ -8237,7 +8329,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8249,7 +8341,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8262,7 +8354,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -8313,7 +8405,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8325,7 +8417,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8338,7 +8430,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -8360,7 +8452,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8372,7 +8464,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8385,7 +8477,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -8411,7 +8503,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8423,7 +8515,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8436,7 +8528,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -8477,7 +8569,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8489,7 +8581,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8502,7 +8594,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -8591,7 +8683,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8603,7 +8695,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8616,7 +8708,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -8663,7 +8755,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8675,7 +8767,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8688,7 +8780,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -8754,7 +8846,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8766,7 +8858,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8779,7 +8871,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -8884,7 +8976,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8896,7 +8988,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8909,7 +9001,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -8962,7 +9054,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8974,7 +9066,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8987,7 +9079,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -9039,7 +9131,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9051,7 +9143,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9064,7 +9156,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -9117,7 +9209,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9129,7 +9221,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9142,7 +9234,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -9174,7 +9266,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9186,7 +9278,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9199,7 +9291,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -9240,7 +9332,7 @@ type Project struct {
 	Module string `protobuf:"bytes,2,opt,name=module,proto3" json:"module,omitempty"`
 	// The kind of app, as in Processor.app. Empty for a single module.
 	App string `protobuf:"bytes,3,opt,name=app,proto3" json:"app,omitempty"`
-	// 1 or 2.
+	// 1, 2 or 3.
 	Edition       uint32 `protobuf:"varint,4,opt,name=edition,proto3" json:"edition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9248,7 +9340,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9260,7 +9352,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9273,7 +9365,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Project) GetFile() string {
@@ -9324,7 +9416,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9336,7 +9428,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9349,7 +9441,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -9407,7 +9499,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9419,7 +9511,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9432,7 +9524,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -9478,7 +9570,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9490,7 +9582,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9503,7 +9595,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -9590,7 +9682,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9602,7 +9694,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9615,7 +9707,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -9651,7 +9743,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9663,7 +9755,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9676,7 +9768,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -9710,7 +9802,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9722,7 +9814,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9735,7 +9827,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -9778,7 +9870,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9790,7 +9882,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9803,7 +9895,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -9869,7 +9961,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9881,7 +9973,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9894,7 +9986,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -10076,7 +10168,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10088,7 +10180,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10101,7 +10193,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -10209,7 +10301,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10221,7 +10313,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10234,7 +10326,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -10302,7 +10394,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10314,7 +10406,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10327,7 +10419,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -10477,7 +10569,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10489,7 +10581,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10502,7 +10594,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -10573,7 +10665,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10585,7 +10677,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10598,7 +10690,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -10644,7 +10736,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10656,7 +10748,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10669,7 +10761,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 type NetworkInfo struct {
@@ -10709,7 +10801,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10721,7 +10813,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10734,7 +10826,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -10887,7 +10979,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10899,7 +10991,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10912,7 +11004,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -11016,7 +11108,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11028,7 +11120,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11041,7 +11133,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -11096,7 +11188,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11108,7 +11200,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11121,7 +11213,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Explanation) GetId() string {
@@ -11260,7 +11352,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11272,7 +11364,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11285,7 +11377,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -11347,7 +11439,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11359,7 +11451,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11372,7 +11464,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Notice) GetChannel() string {
@@ -11485,7 +11577,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11497,7 +11589,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11510,7 +11602,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -11537,7 +11629,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11549,7 +11641,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11562,7 +11654,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -11591,7 +11683,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11603,7 +11695,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11616,7 +11708,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -11662,7 +11754,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11674,7 +11766,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11687,7 +11779,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -11746,7 +11838,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11758,7 +11850,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11771,7 +11863,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -11814,7 +11906,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11826,7 +11918,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11839,7 +11931,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -11899,7 +11991,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11911,7 +12003,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11924,7 +12016,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -11961,7 +12053,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11973,7 +12065,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11986,7 +12078,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -12013,7 +12105,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12025,7 +12117,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12038,7 +12130,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -12065,7 +12157,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12077,7 +12169,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12090,7 +12182,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -12108,7 +12200,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12120,7 +12212,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12133,7 +12225,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 type ResumeRequest struct {
@@ -12144,7 +12236,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12156,7 +12248,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12169,7 +12261,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 type FinishUpgradeRequest struct {
@@ -12180,7 +12272,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12192,7 +12284,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12205,7 +12297,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 type LoginRequest struct {
@@ -12228,7 +12320,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12240,7 +12332,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12253,7 +12345,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -12306,7 +12398,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12318,7 +12410,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12331,7 +12423,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -12347,7 +12439,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12359,7 +12451,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12372,7 +12464,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -12402,7 +12494,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12414,7 +12506,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12427,7 +12519,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -12461,7 +12553,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12473,7 +12565,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12486,7 +12578,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Credential) GetToken() string {
@@ -12525,7 +12617,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12537,7 +12629,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12550,7 +12642,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 type Identity struct {
@@ -12577,7 +12669,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12589,7 +12681,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12602,7 +12694,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Identity) GetUser() string {
@@ -12675,7 +12767,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12687,7 +12779,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12700,7 +12792,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -12736,7 +12828,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12748,7 +12840,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12761,7 +12853,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -12808,7 +12900,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12820,7 +12912,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12833,7 +12925,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -12889,7 +12981,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12901,7 +12993,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12914,7 +13006,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -12943,7 +13035,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12955,7 +13047,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12968,7 +13060,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -12993,7 +13085,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13005,7 +13097,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13018,7 +13110,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -13043,7 +13135,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13055,7 +13147,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13068,7 +13160,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -13128,7 +13220,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13140,7 +13232,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13153,7 +13245,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -13197,7 +13289,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13209,7 +13301,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13222,7 +13314,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -13259,7 +13351,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13271,7 +13363,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13284,7 +13376,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -13340,7 +13432,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13352,7 +13444,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13365,7 +13457,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -13390,7 +13482,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13402,7 +13494,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13415,7 +13507,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 type RotateResponse struct {
@@ -13430,7 +13522,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13442,7 +13534,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13455,7 +13547,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -13482,7 +13574,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13494,7 +13586,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13507,7 +13599,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -13529,7 +13621,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13541,7 +13633,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13554,7 +13646,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -13583,7 +13675,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13595,7 +13687,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13608,7 +13700,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -13634,7 +13726,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13646,7 +13738,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13659,7 +13751,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -13681,7 +13773,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13693,7 +13785,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13706,7 +13798,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -13733,7 +13825,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13745,7 +13837,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13758,7 +13850,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -13790,7 +13882,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13802,7 +13894,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13815,7 +13907,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -13901,7 +13993,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13913,7 +14005,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13926,7 +14018,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -14054,7 +14146,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14066,7 +14158,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14079,7 +14171,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -14113,7 +14205,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14125,7 +14217,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14138,7 +14230,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -14177,7 +14269,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14189,7 +14281,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14202,7 +14294,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -14224,7 +14316,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14236,7 +14328,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14249,7 +14341,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -14309,7 +14401,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14321,7 +14413,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14334,7 +14426,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -14400,7 +14492,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14412,7 +14504,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14425,7 +14517,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -14462,7 +14554,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14474,7 +14566,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14487,7 +14579,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -14525,7 +14617,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14537,7 +14629,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14550,7 +14642,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -14601,7 +14693,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14613,7 +14705,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14626,7 +14718,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -14704,7 +14796,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14716,7 +14808,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14729,7 +14821,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -14797,7 +14889,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14809,7 +14901,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14822,7 +14914,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -14895,7 +14987,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14907,7 +14999,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14920,7 +15012,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -14956,7 +15048,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14968,7 +15060,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14981,7 +15073,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -15012,7 +15104,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15024,7 +15116,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15037,7 +15129,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -15069,7 +15161,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15081,7 +15173,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15094,7 +15186,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 type DescribeResponse struct {
@@ -15106,7 +15198,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15118,7 +15210,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15131,7 +15223,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -15153,7 +15245,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15165,7 +15257,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15178,7 +15270,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *TableInfo) GetName() string {
@@ -15217,7 +15309,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15229,7 +15321,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15242,7 +15334,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -15283,7 +15375,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15295,7 +15387,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15308,7 +15400,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -15331,7 +15423,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15343,7 +15435,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15356,7 +15448,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -15394,7 +15486,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15406,7 +15498,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15419,7 +15511,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -15465,7 +15557,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15477,7 +15569,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15490,7 +15582,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -15557,7 +15649,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15569,7 +15661,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15582,7 +15674,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 type ListFlowsResponse struct {
@@ -15596,7 +15688,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15608,7 +15700,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15621,7 +15713,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -15656,7 +15748,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15668,7 +15760,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15681,7 +15773,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -15732,7 +15824,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15744,7 +15836,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15757,7 +15849,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -15784,7 +15876,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15796,7 +15888,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15809,7 +15901,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -15829,7 +15921,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15841,7 +15933,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15854,7 +15946,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -15877,7 +15969,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15889,7 +15981,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15902,7 +15994,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Commit) GetHash() string {
@@ -15950,7 +16042,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15962,7 +16054,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15975,7 +16067,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -16016,7 +16108,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16028,7 +16120,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16041,7 +16133,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -16067,7 +16159,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16079,7 +16171,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16092,7 +16184,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -16133,7 +16225,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16145,7 +16237,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16158,7 +16250,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -16176,7 +16268,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16188,7 +16280,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16201,7 +16293,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 type ListRepositoriesResponse struct {
@@ -16214,7 +16306,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16226,7 +16318,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16239,7 +16331,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -16259,7 +16351,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16271,7 +16363,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16284,7 +16376,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -16302,7 +16394,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16314,7 +16406,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16327,7 +16419,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 type ListVersionsRequest struct {
@@ -16341,7 +16433,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16353,7 +16445,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16366,7 +16458,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -16393,7 +16485,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16405,7 +16497,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16418,7 +16510,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -16439,7 +16531,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16451,7 +16543,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16464,7 +16556,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -16495,7 +16587,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16507,7 +16599,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16520,7 +16612,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -16554,7 +16646,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16566,7 +16658,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16579,7 +16671,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -16599,7 +16691,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16611,7 +16703,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16624,7 +16716,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -16651,7 +16743,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16663,7 +16755,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16676,7 +16768,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -16715,7 +16807,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16727,7 +16819,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16740,7 +16832,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -16827,7 +16919,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16839,7 +16931,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16852,7 +16944,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *BlobShare) GetName() string {
@@ -16889,10 +16981,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"\x12messages/api.proto\x12\aflow.v1\x1a\x17messages/commands.proto\x1a\x14messages/model.proto\"+\n" +
 	"\x11GetEditionRequest\x12\x16\n" +
-	"\x06socket\x18\x01 \x01(\tR\x06socket\"\xaa\x01\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\"\xd3\x01\n" +
 	"\x12GetEditionResponse\x12\x18\n" +
 	"\aedition\x18\x01 \x01(\rR\aedition\x12?\n" +
-	"\x06tables\x18\x02 \x03(\v2'.flow.v1.GetEditionResponse.TablesEntryR\x06tables\x1a9\n" +
+	"\x06tables\x18\x02 \x03(\v2'.flow.v1.GetEditionResponse.TablesEntryR\x06tables\x12'\n" +
+	"\x0fproject_edition\x18\x03 \x01(\rR\x0eprojectEdition\x1a9\n" +
 	"\vTablesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\x93\x02\n" +
@@ -17575,7 +17668,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12&\n" +
 	"\x05as_of\x18\x04 \x03(\v2\x11.flow.v1.PositionR\x04asOf\x12\x19\n" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
-	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\x97\x02\n" +
+	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\xbd\x02\n" +
 	"\x10FindCallsRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
@@ -17591,7 +17684,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"page_token\x18\n" +
 	" \x01(\tR\tpageToken\x12\x10\n" +
-	"\x03key\x18\x14 \x01(\tR\x03key\"\xac\x01\n" +
+	"\x03key\x18\x14 \x01(\tR\x03key\x12$\n" +
+	"\x03row\x18\x15 \x01(\v2\x12.flow.v1.OutboxRowR\x03row\"v\n" +
+	"\tOutboxRow\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\fR\x06digest\x12\x10\n" +
+	"\x03age\x18\x03 \x01(\x03R\x03age\x12'\n" +
+	"\x04call\x18\x04 \x01(\v2\x13.flow.v1.RunRequestR\x04call\"\xac\x01\n" +
 	"\x11FindCallsResponse\x12'\n" +
 	"\x05calls\x18\x01 \x03(\v2\x11.flow.v1.CallInfoR\x05calls\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x16\n" +
@@ -18388,7 +18487,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 230)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 231)
 var file_messages_api_proto_goTypes = []any{
 	(*GetEditionRequest)(nil),           // 0: flow.v1.GetEditionRequest
 	(*GetEditionResponse)(nil),          // 1: flow.v1.GetEditionResponse
@@ -18488,178 +18587,179 @@ var file_messages_api_proto_goTypes = []any{
 	(*Sight)(nil),                       // 95: flow.v1.Sight
 	(*ListCallsResponse)(nil),           // 96: flow.v1.ListCallsResponse
 	(*FindCallsRequest)(nil),            // 97: flow.v1.FindCallsRequest
-	(*FindCallsResponse)(nil),           // 98: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 99: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 100: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 101: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 102: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 103: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 104: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 105: flow.v1.ObjectResponse
-	(*ListRequest)(nil),                 // 106: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 107: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 108: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 109: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 110: flow.v1.InspectResponse
-	(*Project)(nil),                     // 111: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 112: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 113: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 114: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 115: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 116: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 117: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 118: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 119: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 120: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 121: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 122: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 123: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 124: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 125: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 126: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),                   // 127: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 128: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 129: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 130: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 131: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 132: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 133: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 134: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 135: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 136: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 137: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 138: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 139: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 140: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 141: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 142: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 143: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 144: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 145: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 146: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 147: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 148: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 149: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 150: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 151: flow.v1.Identity
-	(*CanRequest)(nil),                  // 152: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 153: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 154: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),         // 155: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 156: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 157: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 158: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 159: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 160: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 161: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 162: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 163: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 164: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 165: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 166: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 167: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 168: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 169: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 170: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 171: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 172: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 173: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 174: flow.v1.History
-	(*GetRatesRequest)(nil),             // 175: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 176: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 177: flow.v1.Minute
-	(*ExportRequest)(nil),               // 178: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 179: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 180: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 181: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 182: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 183: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 184: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 185: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 186: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 187: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 188: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 189: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 190: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 191: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 192: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 193: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 194: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 195: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 196: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 197: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 198: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 199: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 200: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 201: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 202: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 203: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 204: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 205: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 206: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 207: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 208: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 209: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 210: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 211: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 212: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 213: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 214: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 215: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 216: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 217: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 218: flow.v1.BlobShare
-	nil,                                 // 219: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 220: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 221: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 222: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 223: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 224: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 225: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 226: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 227: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 228: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 229: flow.v1.Rates.SocketsEntry
-	(*Turn)(nil),                        // 230: flow.v1.Turn
-	(*TurnInput)(nil),                   // 231: flow.v1.TurnInput
-	(*Code)(nil),                        // 232: flow.v1.Code
-	(FunctionKind)(0),                   // 233: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 234: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 235: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 236: flow.v1.Arrival
-	(*Failure)(nil),                     // 237: flow.v1.Failure
-	(*Event)(nil),                       // 238: flow.v1.Event
-	(*Arguments)(nil),                   // 239: flow.v1.Arguments
-	(*Awaited)(nil),                     // 240: flow.v1.Awaited
-	(*Progress)(nil),                    // 241: flow.v1.Progress
-	(*Object)(nil),                      // 242: flow.v1.Object
-	(Kind)(0),                           // 243: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 244: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 245: flow.v1.Processor
-	(*Function)(nil),                    // 246: flow.v1.Function
-	(*Point)(nil),                       // 247: flow.v1.Point
-	(*BackupStatus)(nil),                // 248: flow.v1.BackupStatus
-	(*SinkProgress)(nil),                // 249: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 250: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 251: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 252: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 253: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 254: flow.v1.StoredRepository
+	(*OutboxRow)(nil),                   // 98: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 99: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 100: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 101: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 102: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 103: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 104: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 105: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 106: flow.v1.ObjectResponse
+	(*ListRequest)(nil),                 // 107: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 108: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 109: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 110: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 111: flow.v1.InspectResponse
+	(*Project)(nil),                     // 112: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 113: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 114: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 115: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 116: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 117: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 118: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 119: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 120: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 121: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 122: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 123: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 124: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 125: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 126: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 127: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),                   // 128: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 129: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 130: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 131: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 132: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 133: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 134: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 135: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 136: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 137: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 138: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 139: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 140: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 141: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 142: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 143: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 144: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 145: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 146: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 147: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 148: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 149: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 150: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 151: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 152: flow.v1.Identity
+	(*CanRequest)(nil),                  // 153: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 154: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 155: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),         // 156: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 157: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 158: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 159: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 160: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 161: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 162: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 163: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 164: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 165: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 166: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 167: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 168: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 169: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 170: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 171: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 172: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 173: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 174: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 175: flow.v1.History
+	(*GetRatesRequest)(nil),             // 176: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 177: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 178: flow.v1.Minute
+	(*ExportRequest)(nil),               // 179: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 180: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 181: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 182: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 183: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 184: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 185: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 186: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 187: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 188: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 189: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 190: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 191: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 192: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 193: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 194: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 195: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 196: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 197: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 198: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 199: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 200: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 201: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 202: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 203: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 204: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 205: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 206: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 207: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 208: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 209: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 210: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 211: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 212: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 213: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 214: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 215: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 216: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 217: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 218: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 219: flow.v1.BlobShare
+	nil,                                 // 220: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 221: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 222: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 223: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 224: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 225: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 226: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 227: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 228: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 229: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 230: flow.v1.Rates.SocketsEntry
+	(*Turn)(nil),                        // 231: flow.v1.Turn
+	(*TurnInput)(nil),                   // 232: flow.v1.TurnInput
+	(*Code)(nil),                        // 233: flow.v1.Code
+	(FunctionKind)(0),                   // 234: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 235: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 236: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 237: flow.v1.Arrival
+	(*Failure)(nil),                     // 238: flow.v1.Failure
+	(*Event)(nil),                       // 239: flow.v1.Event
+	(*Arguments)(nil),                   // 240: flow.v1.Arguments
+	(*Awaited)(nil),                     // 241: flow.v1.Awaited
+	(*Progress)(nil),                    // 242: flow.v1.Progress
+	(*Object)(nil),                      // 243: flow.v1.Object
+	(Kind)(0),                           // 244: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 245: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 246: flow.v1.Processor
+	(*Function)(nil),                    // 247: flow.v1.Function
+	(*Point)(nil),                       // 248: flow.v1.Point
+	(*BackupStatus)(nil),                // 249: flow.v1.BackupStatus
+	(*SinkProgress)(nil),                // 250: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 251: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 252: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 253: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 254: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 255: flow.v1.StoredRepository
 }
 var file_messages_api_proto_depIdxs = []int32{
-	219, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	220, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	221, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	220, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	221, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	222, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
 	80,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	8,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	8,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	222, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	223, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	13,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	52,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	21,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	22,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	223, // 11: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	224, // 12: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	224, // 11: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	225, // 12: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	25,  // 13: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	26,  // 14: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	26,  // 15: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -18671,350 +18771,352 @@ var file_messages_api_proto_depIdxs = []int32{
 	33,  // 21: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	41,  // 22: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
 	80,  // 23: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	230, // 24: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	231, // 25: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	231, // 26: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	231, // 24: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	232, // 25: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	232, // 26: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
 	80,  // 27: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	232, // 28: flow.v1.Recording.code:type_name -> flow.v1.Code
-	230, // 29: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	230, // 30: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	232, // 31: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	233, // 28: flow.v1.Recording.code:type_name -> flow.v1.Code
+	231, // 29: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	231, // 30: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	233, // 31: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
 	49,  // 32: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	233, // 33: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	225, // 34: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	234, // 35: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	234, // 33: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	226, // 34: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	235, // 35: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
 	52,  // 36: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	234, // 37: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	235, // 37: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
 	52,  // 38: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	58,  // 39: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
 	53,  // 40: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
 	55,  // 41: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	60,  // 42: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	235, // 43: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	236, // 43: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
 	52,  // 44: flow.v1.SendResult.position:type_name -> flow.v1.Position
 	62,  // 45: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
 	64,  // 46: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
 	80,  // 47: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	235, // 48: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	236, // 48: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
 	67,  // 49: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
 	52,  // 50: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
 	53,  // 51: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	68,  // 52: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	80,  // 53: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	235, // 54: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	236, // 54: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	69,  // 55: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	71,  // 56: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	236, // 57: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	237, // 57: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	80,  // 58: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	52,  // 59: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	79,  // 60: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	235, // 61: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	237, // 62: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	238, // 63: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	239, // 64: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	236, // 61: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	238, // 62: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	239, // 63: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	240, // 64: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	52,  // 65: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	240, // 66: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	241, // 67: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	233, // 68: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	234, // 69: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	241, // 66: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	242, // 67: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	234, // 68: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	235, // 69: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
 	83,  // 70: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	80,  // 71: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	226, // 72: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	227, // 72: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	88,  // 73: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	235, // 74: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	236, // 74: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	91,  // 75: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	235, // 76: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	236, // 76: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	52,  // 77: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	95,  // 78: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	80,  // 79: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
 	52,  // 80: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	80,  // 81: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	80,  // 82: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	242, // 83: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	243, // 84: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	242, // 85: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	243, // 86: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	243, // 87: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	52,  // 88: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	242, // 89: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	52,  // 90: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	242, // 91: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	242, // 92: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	70,  // 93: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	244, // 94: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	243, // 95: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	52,  // 96: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	242, // 97: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	52,  // 98: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	245, // 99: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	246, // 100: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	111, // 101: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	119, // 102: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	227, // 103: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	122, // 104: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	124, // 105: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	123, // 106: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	129, // 107: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	71,  // 108: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	247, // 109: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	242, // 110: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	127, // 111: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	248, // 112: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	249, // 113: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	80,  // 114: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	134, // 115: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	135, // 116: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	138, // 117: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	138, // 118: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	80,  // 119: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	135, // 120: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	52,  // 121: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	159, // 122: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	160, // 123: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	160, // 124: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	243, // 125: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	250, // 126: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	171, // 127: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	172, // 128: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	228, // 129: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	177, // 130: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	191, // 131: flow.v1.History.rates:type_name -> flow.v1.Rates
-	180, // 132: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	52,  // 133: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	243, // 134: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	180, // 135: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	183, // 136: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	52,  // 137: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	243, // 138: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	184, // 139: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	189, // 140: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	190, // 141: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	229, // 142: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	194, // 143: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	197, // 144: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	251, // 145: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	201, // 146: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	252, // 147: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	253, // 148: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	254, // 149: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	213, // 150: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	215, // 151: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	247, // 152: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	218, // 153: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	218, // 154: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	53,  // 155: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	53,  // 156: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	55,  // 157: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	57,  // 158: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	61,  // 159: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	65,  // 160: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	68,  // 161: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	72,  // 162: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	73,  // 163: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	75,  // 164: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	94,  // 165: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	97,  // 166: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	99,  // 167: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	76,  // 168: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	77,  // 169: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	81,  // 170: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	192, // 171: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	84,  // 172: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	85,  // 173: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	86,  // 174: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	89,  // 175: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	92,  // 176: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	128, // 177: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	130, // 178: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	132, // 179: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	136, // 180: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	0,   // 181: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	101, // 182: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	102, // 183: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	103, // 184: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	104, // 185: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	106, // 186: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	104, // 187: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	108, // 188: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	109, // 189: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	112, // 190: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	114, // 191: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	115, // 192: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	116, // 193: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	117, // 194: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	120, // 195: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	125, // 196: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	169, // 197: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	173, // 198: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	175, // 199: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	195, // 200: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	198, // 201: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	199, // 202: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	210, // 203: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	202, // 204: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	204, // 205: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	206, // 206: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	208, // 207: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	212, // 208: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	216, // 209: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	139, // 210: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	141, // 211: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	142, // 212: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	143, // 213: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	144, // 214: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	145, // 215: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	146, // 216: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	148, // 217: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	150, // 218: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	152, // 219: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	154, // 220: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	155, // 221: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	165, // 222: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	167, // 223: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	161, // 224: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	163, // 225: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	157, // 226: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	14,  // 227: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	15,  // 228: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	15,  // 229: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	16,  // 230: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	16,  // 231: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	17,  // 232: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	9,   // 233: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	6,   // 234: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	53,  // 235: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	11,  // 236: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	2,   // 237: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	4,   // 238: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	31,  // 239: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	34,  // 240: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	35,  // 241: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	37,  // 242: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	38,  // 243: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	39,  // 244: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	42,  // 245: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	43,  // 246: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	45,  // 247: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	47,  // 248: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	50,  // 249: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	23,  // 250: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	23,  // 251: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	28,  // 252: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	19,  // 253: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	185, // 254: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	187, // 255: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	178, // 256: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	181, // 257: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	181, // 258: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	80,  // 259: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	54,  // 260: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	56,  // 261: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	59,  // 262: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	63,  // 263: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	66,  // 264: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	69,  // 265: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	80,  // 266: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	74,  // 267: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	80,  // 268: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	96,  // 269: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	98,  // 270: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	100, // 271: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	80,  // 272: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	78,  // 273: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	82,  // 274: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	193, // 275: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	83,  // 276: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	83,  // 277: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	87,  // 278: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	90,  // 279: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	93,  // 280: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	129, // 281: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	131, // 282: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	133, // 283: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	137, // 284: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	1,   // 285: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	105, // 286: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	105, // 287: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	105, // 288: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	105, // 289: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	107, // 290: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	105, // 291: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	105, // 292: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	110, // 293: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	113, // 294: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	119, // 295: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	119, // 296: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	119, // 297: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	118, // 298: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	121, // 299: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	126, // 300: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	170, // 301: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	174, // 302: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	176, // 303: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	196, // 304: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	105, // 305: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	200, // 306: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	211, // 307: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	203, // 308: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	205, // 309: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	207, // 310: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	209, // 311: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	119, // 312: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	217, // 313: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	140, // 314: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	105, // 315: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	105, // 316: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	105, // 317: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	105, // 318: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	149, // 319: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	147, // 320: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	149, // 321: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	151, // 322: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	153, // 323: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	149, // 324: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	156, // 325: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	166, // 326: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	168, // 327: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	162, // 328: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	164, // 329: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	158, // 330: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	54,  // 331: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	80,  // 332: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	80,  // 333: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	80,  // 334: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	54,  // 335: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	18,  // 336: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	10,  // 337: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	7,   // 338: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	7,   // 339: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	12,  // 340: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	3,   // 341: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	5,   // 342: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	32,  // 343: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	33,  // 344: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	36,  // 345: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	40,  // 346: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	40,  // 347: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	40,  // 348: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	44,  // 349: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	44,  // 350: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	46,  // 351: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	48,  // 352: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	51,  // 353: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	24,  // 354: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	24,  // 355: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	29,  // 356: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	20,  // 357: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	186, // 358: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	188, // 359: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	179, // 360: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	182, // 361: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	182, // 362: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	259, // [259:363] is the sub-list for method output_type
-	155, // [155:259] is the sub-list for method input_type
-	155, // [155:155] is the sub-list for extension type_name
-	155, // [155:155] is the sub-list for extension extendee
-	0,   // [0:155] is the sub-list for field type_name
+	98,  // 81: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	53,  // 82: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	80,  // 83: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	80,  // 84: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	243, // 85: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	244, // 86: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	243, // 87: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	244, // 88: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	244, // 89: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	52,  // 90: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	243, // 91: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	52,  // 92: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	243, // 93: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	243, // 94: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	70,  // 95: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	245, // 96: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	244, // 97: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	52,  // 98: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	243, // 99: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	52,  // 100: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	246, // 101: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	247, // 102: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	112, // 103: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	120, // 104: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	228, // 105: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	123, // 106: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	125, // 107: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	124, // 108: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	130, // 109: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	71,  // 110: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	248, // 111: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	243, // 112: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	128, // 113: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	249, // 114: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	250, // 115: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	80,  // 116: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	135, // 117: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	136, // 118: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	139, // 119: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	139, // 120: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	80,  // 121: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	136, // 122: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	52,  // 123: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	160, // 124: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	161, // 125: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	161, // 126: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	244, // 127: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	251, // 128: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	172, // 129: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	173, // 130: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	229, // 131: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	178, // 132: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	192, // 133: flow.v1.History.rates:type_name -> flow.v1.Rates
+	181, // 134: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	52,  // 135: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	244, // 136: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	181, // 137: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	184, // 138: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	52,  // 139: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	244, // 140: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	185, // 141: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	190, // 142: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	191, // 143: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	230, // 144: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	195, // 145: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	198, // 146: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	252, // 147: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	202, // 148: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	253, // 149: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	254, // 150: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	255, // 151: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	214, // 152: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	216, // 153: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	248, // 154: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	219, // 155: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	219, // 156: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	53,  // 157: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	53,  // 158: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	55,  // 159: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	57,  // 160: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	61,  // 161: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	65,  // 162: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	68,  // 163: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	72,  // 164: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	73,  // 165: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	75,  // 166: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	94,  // 167: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	97,  // 168: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	100, // 169: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	76,  // 170: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	77,  // 171: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	81,  // 172: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	193, // 173: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	84,  // 174: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	85,  // 175: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	86,  // 176: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	89,  // 177: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	92,  // 178: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	129, // 179: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	131, // 180: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	133, // 181: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	137, // 182: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 183: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	102, // 184: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	103, // 185: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	104, // 186: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	105, // 187: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	107, // 188: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	105, // 189: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	109, // 190: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	110, // 191: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	113, // 192: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	115, // 193: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	116, // 194: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	117, // 195: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	118, // 196: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	121, // 197: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	126, // 198: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	170, // 199: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	174, // 200: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	176, // 201: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	196, // 202: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	199, // 203: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	200, // 204: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	211, // 205: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	203, // 206: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	205, // 207: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	207, // 208: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	209, // 209: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	213, // 210: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	217, // 211: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	140, // 212: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	142, // 213: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	143, // 214: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	144, // 215: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	145, // 216: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	146, // 217: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	147, // 218: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	149, // 219: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	151, // 220: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	153, // 221: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	155, // 222: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	156, // 223: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	166, // 224: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	168, // 225: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	162, // 226: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	164, // 227: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	158, // 228: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 229: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 230: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 231: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 232: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	16,  // 233: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	17,  // 234: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	9,   // 235: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 236: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	53,  // 237: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 238: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 239: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 240: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	31,  // 241: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	34,  // 242: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	35,  // 243: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	37,  // 244: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	38,  // 245: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	39,  // 246: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	42,  // 247: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	43,  // 248: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	45,  // 249: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	47,  // 250: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	50,  // 251: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	23,  // 252: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	23,  // 253: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	28,  // 254: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	19,  // 255: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	186, // 256: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	188, // 257: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	179, // 258: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	182, // 259: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	182, // 260: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	80,  // 261: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	54,  // 262: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	56,  // 263: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	59,  // 264: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	63,  // 265: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	66,  // 266: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	69,  // 267: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	80,  // 268: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	74,  // 269: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	80,  // 270: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	96,  // 271: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	99,  // 272: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	101, // 273: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	80,  // 274: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	78,  // 275: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	82,  // 276: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	194, // 277: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	83,  // 278: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	83,  // 279: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	87,  // 280: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	90,  // 281: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	93,  // 282: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	130, // 283: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	132, // 284: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	134, // 285: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	138, // 286: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 287: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	106, // 288: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	106, // 289: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	106, // 290: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	106, // 291: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	108, // 292: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	106, // 293: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	106, // 294: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	111, // 295: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	114, // 296: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	120, // 297: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	120, // 298: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	120, // 299: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	119, // 300: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	122, // 301: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	127, // 302: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	171, // 303: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	175, // 304: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	177, // 305: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	197, // 306: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	106, // 307: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	201, // 308: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	212, // 309: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	204, // 310: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	206, // 311: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	208, // 312: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	210, // 313: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	120, // 314: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	218, // 315: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	141, // 316: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	106, // 317: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	106, // 318: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	106, // 319: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	106, // 320: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	150, // 321: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	148, // 322: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	150, // 323: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	152, // 324: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	154, // 325: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	150, // 326: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	157, // 327: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	167, // 328: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	169, // 329: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	163, // 330: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	165, // 331: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	159, // 332: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	54,  // 333: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	80,  // 334: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	80,  // 335: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	80,  // 336: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	54,  // 337: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	18,  // 338: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	10,  // 339: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 340: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 341: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 342: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 343: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 344: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	32,  // 345: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	33,  // 346: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	36,  // 347: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	40,  // 348: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	40,  // 349: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	40,  // 350: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	44,  // 351: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	44,  // 352: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	46,  // 353: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	48,  // 354: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	51,  // 355: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	24,  // 356: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	24,  // 357: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	29,  // 358: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	20,  // 359: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	187, // 360: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	189, // 361: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	180, // 362: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	183, // 363: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	183, // 364: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	261, // [261:365] is the sub-list for method output_type
+	157, // [157:261] is the sub-list for method input_type
+	157, // [157:157] is the sub-list for extension type_name
+	157, // [157:157] is the sub-list for extension extendee
+	0,   // [0:157] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -19034,17 +19136,17 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[53].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[65].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[80].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[102].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[114].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[122].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[176].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[103].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[115].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[123].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[177].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   230,
+			NumMessages:   231,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

@@ -8007,6 +8007,7 @@ type IngestItem struct {
 	Invalid           string                 `protobuf:"bytes,6,opt,name=invalid,proto3" json:"invalid,omitempty"` // if set, the message becomes a dead letter for this reason
 	Letter            []byte                 `protobuf:"bytes,7,opt,name=letter,proto3" json:"letter,omitempty"`   // the ID of that dead letter; empty: the call's
 	PossibleDuplicate bool                   `protobuf:"varint,8,opt,name=possible_duplicate,json=possibleDuplicate,proto3" json:"possible_duplicate,omitempty"`
+	Former            []byte                 `protobuf:"bytes,9,opt,name=former,proto3" json:"former,omitempty"` // the ID that the message had before LevelBrokers, if it differs
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -8095,6 +8096,13 @@ func (x *IngestItem) GetPossibleDuplicate() bool {
 		return x.PossibleDuplicate
 	}
 	return false
+}
+
+func (x *IngestItem) GetFormer() []byte {
+	if x != nil {
+		return x.Former
+	}
+	return nil
 }
 
 // ForwardIngested delivers the items of an Ingest whose target is in another partition.
@@ -9575,7 +9583,10 @@ type TurnInput struct {
 	// For a cancellation, the reason.
 	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
 	// If the answer expects a reply, the 16-byte ID of the ask.
-	Ask           []byte `protobuf:"bytes,11,opt,name=ask,proto3" json:"ask,omitempty"`
+	Ask []byte `protobuf:"bytes,11,opt,name=ask,proto3" json:"ask,omitempty"`
+	// For an answer, a number that is higher for answers that the call accepted later. It orders
+	// answers with the same time, and is 0 below feature level 11.
+	Order         uint64 `protobuf:"varint,12,opt,name=order,proto3" json:"order,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9685,6 +9696,13 @@ func (x *TurnInput) GetAsk() []byte {
 		return x.Ask
 	}
 	return nil
+}
+
+func (x *TurnInput) GetOrder() uint64 {
+	if x != nil {
+		return x.Order
+	}
+	return 0
 }
 
 // One turn of a durable function, which is its execution from one wait to the next. It records the
@@ -11023,8 +11041,9 @@ type Update struct {
 	Sockets       []*AppSocket           `protobuf:"bytes,8,rep,name=sockets,proto3" json:"sockets,omitempty"`     // when Processor.manage_sockets is set: what the previous code declares
 	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
 	SkipCanary    bool                   `protobuf:"varint,210,opt,name=skip_canary,json=skipCanary,proto3" json:"skip_canary,omitempty"`
-	Settings      *StagedSettings        `protobuf:"bytes,211,opt,name=settings,proto3" json:"settings,omitempty"` // applied when the new code serves
-	Sealing       bool                   `protobuf:"varint,212,opt,name=sealing,proto3" json:"sealing,omitempty"`  // it only encrypts or hashes credentials, so a lock allows it
+	Settings      *StagedSettings        `protobuf:"bytes,211,opt,name=settings,proto3" json:"settings,omitempty"`  // applied when the new code serves
+	Sealing       bool                   `protobuf:"varint,212,opt,name=sealing,proto3" json:"sealing,omitempty"`   // it only encrypts or hashes credentials, so a lock allows it
+	Declared      bool                   `protobuf:"varint,263,opt,name=declared,proto3" json:"declared,omitempty"` // a compose file changes a source
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11139,6 +11158,13 @@ func (x *Update) GetSettings() *StagedSettings {
 func (x *Update) GetSealing() bool {
 	if x != nil {
 		return x.Sealing
+	}
+	return false
+}
+
+func (x *Update) GetDeclared() bool {
+	if x != nil {
+		return x.Declared
 	}
 	return false
 }
@@ -15507,7 +15533,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bposition\x18\x05 \x01(\fR\bposition\x12\x16\n" +
 	"\x06starts\x18\x06 \x01(\x04R\x06starts\x12\x18\n" +
 	"\aresumes\x18\a \x01(\x04R\aresumes\x12\x16\n" +
-	"\x06missed\x18\b \x01(\x03R\x06missed:\f\x8a\xb5\x18\b\b=\x10\x01\x18\x01 \x01\"\x98\x02\n" +
+	"\x06missed\x18\b \x01(\x03R\x06missed:\f\x8a\xb5\x18\b\b=\x10\x01\x18\x01 \x01\"\xb0\x02\n" +
 	"\n" +
 	"IngestItem\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12+\n" +
@@ -15517,7 +15543,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06origin\x18\x05 \x01(\tR\x06origin\x12\x18\n" +
 	"\ainvalid\x18\x06 \x01(\tR\ainvalid\x12\x16\n" +
 	"\x06letter\x18\a \x01(\fR\x06letter\x12-\n" +
-	"\x12possible_duplicate\x18\b \x01(\bR\x11possibleDuplicate\"J\n" +
+	"\x12possible_duplicate\x18\b \x01(\bR\x11possibleDuplicate\x12\x16\n" +
+	"\x06former\x18\t \x01(\fR\x06former\"J\n" +
 	"\x0fForwardIngested\x12)\n" +
 	"\x05items\x18\x01 \x03(\v2\x13.flow.v1.IngestItemR\x05items:\f\x8a\xb5\x18\b\b>\x10\x01\x18\x00 \x01\"4\n" +
 	"\fRemoveSource\x12\x16\n" +
@@ -15649,7 +15676,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05items\x18\x06 \x03(\fR\x05items\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\a \x01(\fR\n" +
-	"checkpoint:\f\x8a\xb5\x18\b\b6\x10\x01\x18\x00 \x01\"\xb1\x02\n" +
+	"checkpoint:\f\x8a\xb5\x18\b\b6\x10\x01\x18\x00 \x01\"\xc7\x02\n" +
 	"\tTurnInput\x12&\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x12.flow.v1.InputKindR\x04kind\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x12\n" +
@@ -15662,7 +15689,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x02by\x18\t \x01(\tR\x02by\x12\x16\n" +
 	"\x06reason\x18\n" +
 	" \x01(\tR\x06reason\x12\x10\n" +
-	"\x03ask\x18\v \x01(\fR\x03ask\"\xdc\x02\n" +
+	"\x03ask\x18\v \x01(\fR\x03ask\x12\x14\n" +
+	"\x05order\x18\f \x01(\x04R\x05order\"\xdc\x02\n" +
 	"\x04Turn\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12*\n" +
@@ -15786,7 +15814,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vhas_default\x18\x03 \x01(\bR\n" +
 	"hasDefault\x12!\n" +
 	"\fdefault_text\x18\x04 \x01(\tR\vdefaultText\x12\x12\n" +
-	"\x04type\x18\x05 \x01(\tR\x04type\"\xab\x03\n" +
+	"\x04type\x18\x05 \x01(\tR\x04type\"\xc8\x03\n" +
 	"\x06Update\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
@@ -15800,7 +15828,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vskip_canary\x18\xd2\x01 \x01(\bR\n" +
 	"skipCanary\x124\n" +
 	"\bsettings\x18\xd3\x01 \x01(\v2\x17.flow.v1.StagedSettingsR\bsettings\x12\x19\n" +
-	"\asealing\x18\xd4\x01 \x01(\bR\asealing:\f\x8a\xb5\x18\b\bi\x10\x02\x18\x00 \x00\"\x9d\x01\n" +
+	"\asealing\x18\xd4\x01 \x01(\bR\asealing\x12\x1b\n" +
+	"\bdeclared\x18\x87\x02 \x01(\bR\bdeclared:\f\x8a\xb5\x18\b\bi\x10\x02\x18\x00 \x00\"\x9d\x01\n" +
 	"\x06Delete\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +

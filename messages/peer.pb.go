@@ -1433,7 +1433,8 @@ func (x *CallsQuery) GetIds() [][]byte {
 type KeyQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"` // whose workflows to check
+	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`                              // whose workflows to check
+	RowLetters    bool                   `protobuf:"varint,3,opt,name=row_letters,json=rowLetters,proto3" json:"row_letters,omitempty"` // instead, id is a RowLetterID, whose newest dead letter is requested
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1480,6 +1481,13 @@ func (x *KeyQuery) GetOwner() string {
 		return x.Owner
 	}
 	return ""
+}
+
+func (x *KeyQuery) GetRowLetters() bool {
+	if x != nil {
+		return x.RowLetters
+	}
+	return false
 }
 
 // ResolveQuery requests the calls that match an abbreviated ID.
@@ -7142,10 +7150,12 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\b_summary\"\x1e\n" +
 	"\n" +
 	"CallsQuery\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03ids\"0\n" +
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"Q\n" +
 	"\bKeyQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
-	"\x05owner\x18\x02 \x01(\tR\x05owner\"X\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x1f\n" +
+	"\vrow_letters\x18\x03 \x01(\bR\n" +
+	"rowLetters\"X\n" +
 	"\fResolveQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12$\n" +
 	"\x05sight\x18\x02 \x01(\v2\x0e.flow.v1.SightR\x05sight\x12\x12\n" +

@@ -1,9 +1,16 @@
 package messages
 
-import "strings"
+import (
+	"strings"
+	"time"
+)
 
 // LevelSources is the first level with sources, broker connections and sinks that publish to them.
 const LevelSources = 10
+
+// LevelBrokers is the first level that records when and how a source was moved, and that has the format
+// "full", tombstones, and message identities with keys.
+const LevelBrokers = 11
 
 // Limits of sources.
 const (
@@ -16,6 +23,7 @@ const (
 	FormatJSON    = "json"
 	FormatText    = "text"
 	FormatMessage = "message"
+	FormatFull    = "full"
 )
 
 // The values of Source.Start, other than a time.
@@ -46,4 +54,20 @@ func (s *Source) Target() (Kind, string) {
 		return Kind_KIND_QUEUE, name
 	}
 	return Kind_KIND_SOCKET, s.GetTo()
+}
+
+// ParseStartTime parses a value of Source.Start that is a date or a time.
+func ParseStartTime(start string) (at time.Time, ok bool) {
+	for _, layout := range []string{time.RFC3339, time.DateOnly} {
+		if at, err := time.ParseInLocation(layout, start, time.UTC); err == nil {
+			return at, true
+		}
+	}
+	return at, false
+}
+
+// RowLetterID returns the first of the IDs for the dead letters of equal outbox rows, which differ only
+// in their index. digest is as in OutboxRow.
+func RowLetterID(socket, key string, digest []byte, partition GroupID) CallID {
+	return DeriveCallID(string(digest)+key, "outbox "+socket, 0, partition)
 }

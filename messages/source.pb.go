@@ -32,7 +32,7 @@ type Source struct {
 	// The target, which is a socket's name or `queue:NAME`. For an outbox, it is the names of the
 	// sockets that rows may call, with `*` as a wildcard. It cannot be changed.
 	To string `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	// How a message becomes an argument: `json` (the default), `text` or `message`.
+	// How a message becomes an argument: `json` (the default), `text`, `message` or `full`.
 	Format string `protobuf:"bytes,3,opt,name=format,proto3" json:"format,omitempty"`
 	// Where to start in a Kafka topic: `earliest` (the default), `latest`, a time in RFC 3339 format,
 	// or `group:NAME`. An update of this field moves the source to that position.
@@ -48,7 +48,13 @@ type Source struct {
 	// How many times the source has been resumed.
 	Resumes uint64 `protobuf:"varint,9,opt,name=resumes,proto3" json:"resumes,omitempty"`
 	// The current state. Set only in responses.
-	Report        *SourceReport `protobuf:"bytes,10,opt,name=report,proto3" json:"report,omitempty"`
+	Report *SourceReport `protobuf:"bytes,10,opt,name=report,proto3" json:"report,omitempty"`
+	// When `start` was last set, in Unix microseconds (log time). It is 0 if that was before feature
+	// level 11.
+	StartTime int64 `protobuf:"varint,11,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	// The `start` that the source was added with, or that a compose file last set. Empty unless
+	// another update has moved the source since then.
+	DeclaredStart string `protobuf:"bytes,12,opt,name=declared_start,json=declaredStart,proto3" json:"declared_start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -153,6 +159,20 @@ func (x *Source) GetReport() *SourceReport {
 	return nil
 }
 
+func (x *Source) GetStartTime() int64 {
+	if x != nil {
+		return x.StartTime
+	}
+	return 0
+}
+
+func (x *Source) GetDeclaredStart() string {
+	if x != nil {
+		return x.DeclaredStart
+	}
+	return ""
+}
+
 // The state of a source, as its partition's leader reports it.
 type SourceReport struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -160,7 +180,7 @@ type SourceReport struct {
 	Source string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	// One of `starting`, `running`, `waiting`, `paused` or `failing`.
 	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
-	// Why the source is not running.
+	// Why the source is not running, or a warning if it is.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// When the source entered this state, in Unix microseconds.
 	Since  int64         `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
@@ -281,7 +301,7 @@ type SourceCounts struct {
 	Duplicates int64 `protobuf:"varint,3,opt,name=duplicates,proto3" json:"duplicates,omitempty"`
 	// Calls from RabbitMQ messages that were delivered again, and have no ID.
 	PossibleDuplicates int64 `protobuf:"varint,4,opt,name=possible_duplicates,json=possibleDuplicates,proto3" json:"possible_duplicates,omitempty"`
-	// Offsets that Kafka deleted before the source read them.
+	// Offsets that Kafka or a RabbitMQ stream deleted before the source read them.
 	Missed int64 `protobuf:"varint,5,opt,name=missed,proto3" json:"missed,omitempty"`
 	// When the last message was stored, in Unix microseconds (log time).
 	Last          int64 `protobuf:"varint,6,opt,name=last,proto3" json:"last,omitempty"`
@@ -567,6 +587,8 @@ func (*SourcesQuery) Descriptor() ([]byte, []int) {
 type PressureQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sockets       []string               `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"` // ids
+	All           bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`        // instead, check every socket, and report names and ancestors
+	Calls         [][]byte               `protobuf:"bytes,3,rep,name=calls,proto3" json:"calls,omitempty"`     // instead, list the sockets of these calls, whatever their backlog
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -608,11 +630,27 @@ func (x *PressureQuery) GetSockets() []string {
 	return nil
 }
 
+func (x *PressureQuery) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+func (x *PressureQuery) GetCalls() [][]byte {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
 // Pressure describes a socket that has at least half of the calls that a source may leave waiting.
 type Pressure struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`        // id
 	Saturated     bool                   `protobuf:"varint,2,opt,name=saturated,proto3" json:"saturated,omitempty"` // it has reached the limit
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	Ancestors     [][]byte               `protobuf:"bytes,4,rep,name=ancestors,proto3" json:"ancestors,omitempty"` // if saturated, the parents and roots of its newest waiting calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -661,11 +699,25 @@ func (x *Pressure) GetSaturated() bool {
 	return false
 }
 
+func (x *Pressure) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Pressure) GetAncestors() [][]byte {
+	if x != nil {
+		return x.Ancestors
+	}
+	return nil
+}
+
 var File_messages_source_proto protoreflect.FileDescriptor
 
 const file_messages_source_proto_rawDesc = "" +
 	"\n" +
-	"\x15messages/source.proto\x12\aflow.v1\x1a\x16messages/options.proto\"\xb7\x02\n" +
+	"\x15messages/source.proto\x12\aflow.v1\x1a\x16messages/options.proto\"\xfd\x02\n" +
 	"\x06Source\x12\x18\n" +
 	"\x04from\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x04from\x12\x14\n" +
 	"\x02to\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x02to\x12\x1c\n" +
@@ -677,7 +729,10 @@ const file_messages_source_proto_rawDesc = "" +
 	"\x06starts\x18\b \x01(\x04R\x06starts\x12\x18\n" +
 	"\aresumes\x18\t \x01(\x04R\aresumes\x12-\n" +
 	"\x06report\x18\n" +
-	" \x01(\v2\x15.flow.v1.SourceReportR\x06report\"\x88\x02\n" +
+	" \x01(\v2\x15.flow.v1.SourceReportR\x06report\x12\x1d\n" +
+	"\n" +
+	"start_time\x18\v \x01(\x03R\tstartTime\x12%\n" +
+	"\x0edeclared_start\x18\f \x01(\tR\rdeclaredStart\"\x88\x02\n" +
 	"\fSourceReport\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -711,12 +766,16 @@ const file_messages_source_proto_rawDesc = "" +
 	"\aresumes\x18\x05 \x01(\x04R\aresumes\x12\x18\n" +
 	"\ainvalid\x18\x06 \x01(\x03R\ainvalid\x12-\n" +
 	"\x06counts\x18\a \x01(\v2\x15.flow.v1.SourceCountsR\x06counts\"\x0e\n" +
-	"\fSourcesQuery\")\n" +
+	"\fSourcesQuery\"Q\n" +
 	"\rPressureQuery\x12\x18\n" +
-	"\asockets\x18\x01 \x03(\tR\asockets\"@\n" +
+	"\asockets\x18\x01 \x03(\tR\asockets\x12\x10\n" +
+	"\x03all\x18\x02 \x01(\bR\x03all\x12\x14\n" +
+	"\x05calls\x18\x03 \x03(\fR\x05calls\"r\n" +
 	"\bPressure\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x1c\n" +
-	"\tsaturated\x18\x02 \x01(\bR\tsaturatedB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
+	"\tsaturated\x18\x02 \x01(\bR\tsaturated\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1c\n" +
+	"\tancestors\x18\x04 \x03(\fR\tancestorsB&Z$github.com/elasticcode/flow/messagesb\x06proto3"
 
 var (
 	file_messages_source_proto_rawDescOnce sync.Once

@@ -474,6 +474,14 @@ export interface FindCallsRequest {
   rows?: number;
   pageToken?: string;
   key?: string;
+  row?: OutboxRow;
+}
+
+export interface OutboxRow {
+  socket?: string;
+  digest?: string;
+  age?: string;
+  call?: RunRequest;
 }
 
 export interface FindCallsResponse {
@@ -727,6 +735,7 @@ export interface GetEditionRequest {
 export interface GetEditionResponse {
   edition?: number;
   tables?: Record<string, number>;
+  projectEdition?: number;
 }
 
 export interface CreateRequest {
@@ -1184,6 +1193,8 @@ export interface Source {
   starts?: string;
   resumes?: string;
   report?: SourceReport;
+  startTime?: string;
+  declaredStart?: string;
 }
 
 export interface SourceReport {
@@ -2253,6 +2264,7 @@ export interface TurnInput {
   by?: string;
   reason?: string;
   ask?: string;
+  order?: string;
 }
 
 export type InputKind = "INPUT_OUTCOME" | "INPUT_EVENT" | "INPUT_CANCEL";
