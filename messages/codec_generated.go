@@ -205,6 +205,7 @@ func appendComplete(b []byte, m *Complete) []byte {
 	if len(m.Artifacts) > 0 {
 		b = wire.Element(b, 220, m.Artifacts)
 	}
+	b = wire.Flag(b, 290, m.Outdated)
 	return append(b, m.unknownFields...)
 }
 
@@ -331,6 +332,12 @@ func appendChanges(b []byte, m *Changes) []byte {
 	for _, e := range m.Replies {
 		b = appendIn(b, 150, e, appendAskReply)
 	}
+	if m.Base != nil {
+		b = wire.Element(b, 290, m.GetBase())
+	}
+	if m.LoadTime != 0 {
+		b = wire.Number(b, 291, m.LoadTime)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -374,7 +381,7 @@ func validChanges(m *Changes) bool {
 		}
 	}
 	return (m.ContinueAsNew == nil || validArguments(m.ContinueAsNew)) &&
-		wire.Valid(m.GetRuntime(), m.GetLine())
+		wire.Valid(m.GetRuntime(), m.GetLine(), m.GetBase())
 }
 
 func appendRequest(b []byte, m *Request) []byte {
@@ -860,6 +867,11 @@ func appendCall(b []byte, m *Call) []byte {
 	if len(m.SeenState) > 0 {
 		b = wire.Element(b, 260, m.SeenState)
 	}
+	b = wire.Flag(b, 290, m.RunAhead)
+	if len(m.After) > 0 {
+		b = wire.Element(b, 291, m.After)
+	}
+	b = wire.Flag(b, 292, m.LeftHome)
 	return append(b, m.unknownFields...)
 }
 
@@ -884,7 +896,7 @@ func validCall(m *Call) bool {
 		wire.Valid(m.Tags...) &&
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
-		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause())
+		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter())
 }
 
 func appendEvent(b []byte, m *Event) []byte {
@@ -1604,6 +1616,11 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if len(m.SeenState) > 0 {
 		b = wire.Element(b, 260, m.SeenState)
 	}
+	b = wire.Flag(b, 290, m.RunAhead)
+	if len(m.After) > 0 {
+		b = wire.Element(b, 291, m.After)
+	}
+	b = wire.Flag(b, 292, m.LeftHome)
 	return append(b, m.unknownFields...)
 }
 
@@ -1765,6 +1782,8 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 			m.Progress = v
 		case 220<<3 | text:
 			m.Artifacts = r.bytes()
+		case 290<<3 | number:
+			m.Outdated = r.varint() != 0
 		default:
 			r.bad = true
 		}
@@ -2091,6 +2110,12 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.RetainedBytes = uint64(r.varint())
 		case 260<<3 | text:
 			m.SeenState = r.bytes()
+		case 290<<3 | number:
+			m.RunAhead = r.varint() != 0
+		case 291<<3 | text:
+			m.After = r.string()
+		case 292<<3 | number:
+			m.LeftHome = r.varint() != 0
 		default:
 			r.bad = true
 		}

@@ -1062,6 +1062,9 @@ type Call struct {
 	Blocking      bool                   `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                                // see Enqueue.blocking
 	SeenState     []byte                 `protobuf:"bytes,260,opt,name=seen_state,json=seenState,proto3" json:"seen_state,omitempty"`              // of a failed method: the actor's state, or null if it had none; may be a reference
 	Asked         []byte                 `protobuf:"bytes,150,opt,name=asked,proto3" json:"asked,omitempty"`                                       // of an ask: the durable call that is to reply
+	RunAhead      bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                // the actor's next method could start before the last attempt was committed
+	After         string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                                       // while the call runs ahead: the attempt that it follows, as CALL/ATTEMPT
+	LeftHome      bool                   `protobuf:"varint,292,opt,name=left_home,json=leftHome,proto3" json:"left_home,omitempty"`                // the home of the call's actor has released the call
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1633,6 +1636,27 @@ func (x *Call) GetAsked() []byte {
 		return x.Asked
 	}
 	return nil
+}
+
+func (x *Call) GetRunAhead() bool {
+	if x != nil {
+		return x.RunAhead
+	}
+	return false
+}
+
+func (x *Call) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *Call) GetLeftHome() bool {
+	if x != nil {
+		return x.LeftHome
+	}
+	return false
 }
 
 // Step says which step of which workflow a call is.
@@ -5315,6 +5339,7 @@ type Complete struct {
 	Routed        []*NamedValue          `protobuf:"bytes,56,rep,name=routed,proto3" json:"routed,omitempty"`        // what the function sent to plugs by their names, sorted; none: it did not route
 	Workflow      []byte                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`    // StartWorkflow, encoded: the function answered with a workflow, in place of a result
 	Changes       *Changes               `protobuf:"bytes,80,opt,name=changes,proto3" json:"changes,omitempty"`      // of a method or a turn
+	Outdated      bool                   `protobuf:"varint,290,opt,name=outdated,proto3" json:"outdated,omitempty"`  // with RELEASED: a read-only method needs the state that its slot has written since
 	Progress      *Progress              `protobuf:"bytes,110,opt,name=progress,proto3" json:"progress,omitempty"`   // the last report, if it has a message or data
 	Artifacts     []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"` // a JSON object that maps names to stored handles
 	unknownFields protoimpl.UnknownFields
@@ -5454,6 +5479,13 @@ func (x *Complete) GetChanges() *Changes {
 		return x.Changes
 	}
 	return nil
+}
+
+func (x *Complete) GetOutdated() bool {
+	if x != nil {
+		return x.Outdated
+	}
+	return false
 }
 
 func (x *Complete) GetProgress() *Progress {
@@ -6065,6 +6097,7 @@ type ConfigureSocket struct {
 	Kind           FunctionKind           `protobuf:"varint,80,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`                 // a method's class is the part of function before the dot
 	Keys           *KeyRules              `protobuf:"bytes,81,opt,name=keys,proto3" json:"keys,omitempty"`                                            // unset: the socket has one plain mailbox; ignored for methods
 	Expire         int64                  `protobuf:"varint,82,opt,name=expire,proto3" json:"expire,omitempty"`                                       // of a method: as in Socket; the last value applies to the whole class
+	RunAhead       bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                  // of a method: as in Socket
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -6293,6 +6326,13 @@ func (x *ConfigureSocket) GetExpire() int64 {
 		return x.Expire
 	}
 	return 0
+}
+
+func (x *ConfigureSocket) GetRunAhead() bool {
+	if x != nil {
+		return x.RunAhead
+	}
+	return false
 }
 
 // Schedule says when a socket's calls are made without anybody sending them.
@@ -8797,6 +8837,8 @@ func (x *RemoveClass) GetClass() string {
 // state and reminders only with OK.
 type Changes struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
+	Base        *string                `protobuf:"bytes,290,opt,name=base,proto3,oneof" json:"base,omitempty"`                    // of a method that ran ahead: the tag of the state that it started from
+	LoadTime    int64                  `protobuf:"varint,291,opt,name=load_time,json=loadTime,proto3" json:"load_time,omitempty"` // milliseconds that the actor's constructor took; 0 if it is not reported
 	Requests    []*Request             `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"`
 	State       []byte                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`                                 // the actor's new state, a JSON object; empty: unchanged
 	DeleteState bool                   `protobuf:"varint,3,opt,name=delete_state,json=deleteState,proto3" json:"delete_state,omitempty"` // delete the state and the reminders before the rest is applied
@@ -8847,6 +8889,20 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
 	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *Changes) GetBase() string {
+	if x != nil && x.Base != nil {
+		return *x.Base
+	}
+	return ""
+}
+
+func (x *Changes) GetLoadTime() int64 {
+	if x != nil {
+		return x.LoadTime
+	}
+	return 0
 }
 
 func (x *Changes) GetRequests() []*Request {
@@ -13667,6 +13723,9 @@ type Start struct {
 	Crashes       uint32                 `protobuf:"varint,111,opt,name=crashes,proto3" json:"crashes,omitempty"`
 	Lost          uint32                 `protobuf:"varint,112,opt,name=lost,proto3" json:"lost,omitempty"`
 	MaxRetries    uint32                 `protobuf:"varint,113,opt,name=max_retries,json=maxRetries,proto3" json:"max_retries,omitempty"` // the retries that the call's settings allow
+	RunAhead      bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`       // as in Call
+	After         string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                              // as in Call; the start then has no state
+	HomeWait      int64                  `protobuf:"varint,292,opt,name=home_wait,json=homeWait,proto3" json:"home_wait,omitempty"`       // milliseconds that the call may wait at this slot, which is its actor's home; otherwise 0
 	Canary        bool                   `protobuf:"varint,210,opt,name=canary,proto3" json:"canary,omitempty"`                           // code is that of a canary
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -13901,6 +13960,27 @@ func (x *Start) GetLost() uint32 {
 func (x *Start) GetMaxRetries() uint32 {
 	if x != nil {
 		return x.MaxRetries
+	}
+	return 0
+}
+
+func (x *Start) GetRunAhead() bool {
+	if x != nil {
+		return x.RunAhead
+	}
+	return false
+}
+
+func (x *Start) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *Start) GetHomeWait() int64 {
+	if x != nil {
+		return x.HomeWait
 	}
 	return 0
 }
@@ -14851,7 +14931,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xeb\x10\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xbe\x11\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -14941,7 +15021,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bblocking\x18\x82\x01 \x01(\bR\bblocking\x12\x1e\n" +
 	"\n" +
 	"seen_state\x18\x84\x02 \x01(\fR\tseenState\x12\x15\n" +
-	"\x05asked\x18\x96\x01 \x01(\fR\x05asked\"\xa5\x04\n" +
+	"\x05asked\x18\x96\x01 \x01(\fR\x05asked\x12\x1c\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x15\n" +
+	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
+	"\tleft_home\x18\xa4\x02 \x01(\bR\bleftHome\"\xa5\x04\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x16\n" +
@@ -15280,7 +15363,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
-	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\x9f\x04\n" +
+	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xbc\x04\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -15297,7 +15380,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06output\x18\r \x01(\fR\x06output\x12+\n" +
 	"\x06routed\x188 \x03(\v2\x13.flow.v1.NamedValueR\x06routed\x12\x1a\n" +
 	"\bworkflow\x18= \x01(\fR\bworkflow\x12*\n" +
-	"\achanges\x18P \x01(\v2\x10.flow.v1.ChangesR\achanges\x12-\n" +
+	"\achanges\x18P \x01(\v2\x10.flow.v1.ChangesR\achanges\x12\x1b\n" +
+	"\boutdated\x18\xa2\x02 \x01(\bR\boutdated\x12-\n" +
 	"\bprogress\x18n \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1d\n" +
 	"\tartifacts\x18\xdc\x01 \x01(\fR\tartifacts:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
 	"\rCompleteBatch\x12/\n" +
@@ -15344,7 +15428,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"RetainCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06pinned\x18\x02 \x03(\x04R\x06pinned\x12\x16\n" +
-	"\x06forget\x18\x03 \x03(\x04R\x06forget:\f\x8a\xb5\x18\b\bM\x10\x01\x18\x00 \x01\"\xed\a\n" +
+	"\x06forget\x18\x03 \x03(\x04R\x06forget:\f\x8a\xb5\x18\b\bM\x10\x01\x18\x00 \x01\"\x8b\b\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -15380,7 +15464,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05sinks\x18< \x03(\tR\x05sinks\x12)\n" +
 	"\x04kind\x18P \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12%\n" +
 	"\x04keys\x18Q \x01(\v2\x11.flow.v1.KeyRulesR\x04keys\x12\x16\n" +
-	"\x06expire\x18R \x01(\x03R\x06expire:\f\x8a\xb5\x18\b\b\n" +
+	"\x06expire\x18R \x01(\x03R\x06expire\x12\x1c\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead:\f\x8a\xb5\x18\b\b\n" +
 	"\x10\x01\x18\x00 \x01B\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
@@ -15602,8 +15687,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\v_expect_tag\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xe6\x04\n" +
-	"\aChanges\x12,\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xa7\x05\n" +
+	"\aChanges\x12\x18\n" +
+	"\x04base\x18\xa2\x02 \x01(\tH\x00R\x04base\x88\x01\x01\x12\x1c\n" +
+	"\tload_time\x18\xa3\x02 \x01(\x03R\bloadTime\x12,\n" +
 	"\brequests\x18\x01 \x03(\v2\x10.flow.v1.RequestR\brequests\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\fR\x05state\x12!\n" +
 	"\fdelete_state\x18\x03 \x01(\bR\vdeleteState\x12/\n" +
@@ -15621,7 +15708,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04line\x18\x13 \x01(\tR\x04line\x12*\n" +
 	"\x05waits\x18\x82\x01 \x03(\v2\x13.flow.v1.JournalRefR\x05waits\x12\x15\n" +
 	"\x05items\x18\x8c\x01 \x03(\fR\x05items\x12,\n" +
-	"\areplies\x18\x96\x01 \x03(\v2\x11.flow.v1.AskReplyR\areplies\"Z\n" +
+	"\areplies\x18\x96\x01 \x03(\v2\x11.flow.v1.AskReplyR\arepliesB\a\n" +
+	"\x05_base\"Z\n" +
 	"\bAskReply\x12\x10\n" +
 	"\x03ask\x18\x01 \x01(\fR\x03ask\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\fR\x05value\x12&\n" +
@@ -16011,7 +16099,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\bR\amessage\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x16\n" +
 	"\x06before\x18\x06 \x01(\tR\x06before\x12\x14\n" +
-	"\x05place\x18\a \x01(\x04R\x05place\"\xe8\x06\n" +
+	"\x05place\x18\a \x01(\x04R\x05place\"\xbb\a\n" +
 	"\x05Start\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -16046,7 +16134,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\acrashes\x18o \x01(\rR\acrashes\x12\x12\n" +
 	"\x04lost\x18p \x01(\rR\x04lost\x12\x1f\n" +
 	"\vmax_retries\x18q \x01(\rR\n" +
-	"maxRetries\x12\x17\n" +
+	"maxRetries\x12\x1c\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x15\n" +
+	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
+	"\thome_wait\x18\xa4\x02 \x01(\x03R\bhomeWait\x12\x17\n" +
 	"\x06canary\x18\xd2\x01 \x01(\bR\x06canary:\x04\x90\xb5\x18\x01\"i\n" +
 	"\x05Abort\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
@@ -16609,6 +16700,7 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[83].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[84].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[85].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[87].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[126].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),

@@ -2262,7 +2262,10 @@ type Socket struct {
 	// A limit on the total size of the values and blobs in the socket's finished calls, in bytes.
 	// Above the limit, the oldest calls are deleted, but not before they are ten minutes old. If 0,
 	// the network's setting applies.
-	KeepBytes     int64 `protobuf:"varint,220,opt,name=keep_bytes,json=keepBytes,proto3" json:"keep_bytes,omitempty"`
+	KeepBytes int64 `protobuf:"varint,220,opt,name=keep_bytes,json=keepBytes,proto3" json:"keep_bytes,omitempty"`
+	// For an actor's method, whether it can start before the actor's previous method has committed.
+	// Both methods need the setting.
+	RunAhead      bool `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2589,6 +2592,13 @@ func (x *Socket) GetKeepBytes() int64 {
 		return x.KeepBytes
 	}
 	return 0
+}
+
+func (x *Socket) GetRunAhead() bool {
+	if x != nil {
+		return x.RunAhead
+	}
+	return false
 }
 
 // A connection from a source socket to a target socket.
@@ -5907,7 +5917,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05mixin\x18\x03 \x01(\bR\x05mixin\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x04R\aversion\"\xda\v\n" +
+	"\aversion\x18\x04 \x01(\x04R\aversion\"\xfe\v\n" +
 	"\x06Socket\x12\x1e\n" +
 	"\tprocessor\x18\x01 \x01(\tB\x00R\tprocessor\x12\x1a\n" +
 	"\x05queue\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x05queue\x12\x12\n" +
@@ -5957,7 +5967,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x06expire\x18\xa8\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\x06expire\x12*\n" +
 	"\x04kind\x18\xa9\x01 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12$\n" +
 	"\n" +
-	"keep_bytes\x18\xdc\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepBytesB\n" +
+	"keep_bytes\x18\xdc\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepBytes\x12\"\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bB\x04\x98\xb5\x18\x01R\brunAheadB\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +

@@ -69,6 +69,7 @@ if TYPE_CHECKING:
         rate_limit: str | None
         ratelimit: str | None
         rate: str | None
+        run_ahead: bool | None
         expire: float | str | timedelta | None
         description: str | None
 
@@ -134,6 +135,7 @@ ACTOR = {
     "rate_limit": "rate_limit",
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
+    "run_ahead": "run_ahead",
     "expire": "expire",
     "description": "description",
 }
@@ -146,6 +148,7 @@ FORMS = {
     "ordered": "SWITCH",
     "time_limit": "DURATION",
     "rate_limit": "RATE",
+    "run_ahead": "SWITCH",
     "per": "TEXT",
     "key_concurrency": "NUMBER",
     "key_rate": "RATE",

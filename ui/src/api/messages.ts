@@ -954,6 +954,7 @@ export interface Socket {
   expire?: string;
   kind?: FunctionKind;
   keepBytes?: string;
+  runAhead?: boolean;
 }
 
 export interface Plug {
