@@ -29,6 +29,7 @@ if TYPE_CHECKING:
     from ._functions._batching import batched
     from ._functions._steps import step
     from ._functions._webhook import Request, Response, webhook
+    from ._results._events import Event as Event
     from ._results._items import Items
     from ._results._progress import Progress
     from ._transport._client import Network, connect
@@ -49,6 +50,7 @@ _LATER = {
         "_functions._batching": "batched",
         "_functions._steps": "step",
         "_functions._webhook": "Request Response webhook",
+        "_results._events": "Event",
         "_results._items": "Items",
         "_results._progress": "Progress",
         "_transport._client": "Network connect",

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import functools
 import sys
 from typing import Any, TypeVar, overload
 
 from ._durable import _scope
-from ._values._annotations import Scope
+from ._values import _edition
 from ._values._declarations import REMEDY
-from ._values._registry import REGISTERED
-from ._values._types import Misfit, Reading, Type
+from ._values._typed import compiled
+from ._values._types import Misfit, Reading
 from .errors import Refused
 
 T = TypeVar("T")
@@ -30,17 +29,6 @@ def decode(annotation: Any, value: object) -> Any:
     """
     module, running = sys._getframe(1).f_globals.get("__name__", ""), _scope.current.get()
     try:
-        hash(annotation)
-    except TypeError:
-        declared = _compile.__wrapped__(annotation, module)
-    else:
-        declared = _compile(annotation, module, repr(annotation), len(REGISTERED))  # unions are equal in any order
-    try:
-        return declared.read(value, Reading(durable=running is not None and running.durable))
+        return compiled(annotation, module, _edition.own()).read(value, Reading(durable=running is not None and running.durable))
     except Misfit as misfit:
         raise Refused(misfit.explain("value", REMEDY)) from None
-
-
-@functools.lru_cache(maxsize=1024)
-def _compile(annotation: Any, module: str, *_: object) -> Type:
-    return Scope(getattr(sys.modules.get(module), "__dict__", {})).compile(annotation)

@@ -15,23 +15,25 @@ from __future__ import annotations
 
 import functools
 import os
+from contextlib import suppress
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, cast, overload
 
 from . import _settings, _worker
 from ._durable import _scope
 from ._settings_table import TASK
-from ._values import _time
+from ._values import _edition, _time
 from .errors import Refused
 
 if TYPE_CHECKING:
-    from collections.abc import Coroutine, Iterable
+    from collections.abc import Coroutine, Iterable, Mapping
     from datetime import datetime, timedelta
     from pathlib import Path
     from uuid import UUID
 
     from typing_extensions import ParamSpec, Unpack
 
+    from ._calls._static_types import E, Options, Rest, T, TakesElement, TakesInput, TakesSeveral
     from ._durable._replay import Execution
     from ._durable._transaction import Transaction
     from ._settings_table import TaskSettings
@@ -55,9 +57,27 @@ if TYPE_CHECKING:
         def delay(self, *a: P.args, **k: P.kwargs) -> Result[Remote]: ...
         async def aenqueue(self, *a: P.args, **k: P.kwargs) -> Result[Remote]: ...
         def submit(self, *a: P.args, **k: P.kwargs) -> Result[Remote]: ...
-        def options(self, **options: Any) -> Socket[P, Remote]: ...
-        def step(self, *a: Any, **k: Any) -> Tree[Any]: ...
-        def map(self, over: Iterable[Any] | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[Any]]: ...
+        def options(self, **options: Unpack[Options]) -> Socket[P, Remote]: ...
+        @overload
+        def step(self) -> Tree[Remote]: ...
+        @overload
+        def step(self: TakesInput[Rest, T], *a: Rest.args, **k: Rest.kwargs) -> Tree[T]: ...
+        @overload
+        def step(self, *a: P.args, **k: P.kwargs) -> Tree[Remote]: ...
+        @overload
+        def map(self, over: None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[Remote]]: ...
+        @overload
+        def map(self: TakesElement[E, T], over: Iterable[E], *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[T]]: ...
+        @overload
+        def map(
+            self: TakesSeveral[T], over: Iterable[list[Any] | tuple[Any, ...] | Mapping[str, Any]], *, concurrency: int | None = None, errors: str | None = None
+        ) -> Tree[list[T]]: ...
+
+    class _Settings(TaskSettings, total=False):
+        name: str | None
+        convert: bool
+        binary: bool
+        pure: bool
 
     class _Decorator(Protocol):
         @overload
@@ -81,11 +101,11 @@ _local_artifacts: ContextVar[dict[str, Any] | None] = ContextVar("local_artifact
 
 
 @overload
-def task(function: Callable[P, Coroutine[Any, Any, R]], /, **settings: Any) -> Task[P, Coroutine[Any, Any, R], R]: ...
+def task(function: Callable[P, Coroutine[Any, Any, R]], /, **settings: Unpack[_Settings]) -> Task[P, Coroutine[Any, Any, R], R]: ...
 @overload
-def task(function: Callable[P, Tree[R]], /, **settings: Any) -> Task[P, Tree[R], R]: ...
+def task(function: Callable[P, Tree[R]], /, **settings: Unpack[_Settings]) -> Task[P, Tree[R], R]: ...
 @overload
-def task(function: Callable[P, R], /, **settings: Any) -> Task[P, R, R]: ...
+def task(function: Callable[P, R], /, **settings: Unpack[_Settings]) -> Task[P, R, R]: ...
 @overload
 def task(*, name: str | None = None, convert: bool = False, binary: bool = False, pure: bool = False, **settings: Unpack[TaskSettings]) -> _Decorator: ...
 def task(function: Any = None, /, *, convert: bool = False, binary: bool = False, pure: bool = False, **settings: Any) -> Any:
@@ -110,10 +130,17 @@ def task(function: Any = None, /, *, convert: bool = False, binary: bool = False
     _settings.check("task", settings, TASK, ("binary", "convert", "name", "pure"))
 
     def mark(function: Any) -> Any:
+        if isinstance(function, type):
+            with suppress(TypeError):  # a built-in class is immutable
+                type.__setattr__(function, "__misplaced_task__", True)  # see _durable._mistakes
         if convert:
             from ._values._edition1 import converting  # slow to import
 
             function = converting(function)
+        if _worker.is_present() and _edition.own() >= 3:
+            from ._durable._direct_calls import guarded  # slow to import
+
+            function = guarded(function)
         if hasattr(function, "__qualname__") and isinstance(getattr(function, "__dict__", None), dict):
             vars(function)["__task__"] = {**vars(function).get("__task__", {}), **settings}
             if binary:

@@ -9,7 +9,7 @@ import time
 import warnings
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast, overload
 
 from . import _hints, _worker
 from ._background import _mux
@@ -17,6 +17,7 @@ from ._background._group import ENDS, Group, Listener
 from ._results import _answers, _notebook
 from ._results._child import METHODS_CANNOT_WAIT as METHODS_CANNOT_WAIT
 from ._results._child import ChildHandle
+from ._results._events import DeclaredReply, Event, name_of, outgoing
 from ._results._handle import CallHandle, forbid_in_durable
 from ._results._items import Items
 from ._results._keys import find_call
@@ -27,10 +28,14 @@ from ._values import _tags, _time
 from .errors import Cancelled, FlowError, Gone, NotFound, Refused, Timeout
 
 if TYPE_CHECKING:
+    from datetime import timedelta
+
     from ._durable._transaction import Request, Transaction
     from ._values._files import File
 
 R = TypeVar("R")
+T = TypeVar("T")
+Reply = TypeVar("Reply")
 
 
 class _Text(str):
@@ -119,7 +124,7 @@ class Result(CallHandle, Generic[R]):
             _mux.current().wait_accepted(self._group, self._index, 0)  # a forked child starts to resend the call
         return self._is_settled() or bool(self._id) and self.state in ENDS
 
-    def get(self, timeout: float | str | None = None) -> R:
+    def get(self, timeout: float | str | timedelta | None = None) -> R:
         """Waits for the call and returns its value, or raises its error.
 
         `timeout` is seconds, or a string such as `"10m"`. When it expires, `Timeout` is raised and the call continues.
@@ -133,7 +138,7 @@ class Result(CallHandle, Generic[R]):
 
     result = get
 
-    def exception(self, timeout: float | str | None = None) -> FlowError | None:
+    def exception(self, timeout: float | str | timedelta | None = None) -> FlowError | None:
         """Waits like `get()`, and returns the call's error, or `None` if it succeeded."""
         if not self._is_settled():
             try:
@@ -289,8 +294,9 @@ class Result(CallHandle, Generic[R]):
         """
         return [str(e["event"]) for e in self._ask("Tasks/GetCall", {"id": self.id, "inner": True}).get("awaits", ())]
 
-    def wait_for(self, event: str, timeout: float | str | None = None) -> None:
+    def wait_for(self, event: str | Event[Any, Any], timeout: float | str | timedelta | None = None) -> None:
         """Waits until the workflow reaches an event. If the workflow fails before that, its error is raised."""
+        event = name_of(event)
         until, pause = None if timeout is None else time.monotonic() + _time.seconds(timeout), 0.01
         while event not in self.awaits:
             if until is not None and time.monotonic() >= until:
@@ -305,19 +311,26 @@ class Result(CallHandle, Generic[R]):
             else:
                 raise error or Refused(f"workflow {self.id} has finished, and is not waiting for the event {event}")
 
-    def question(self, event: str, *, path: str = "") -> Any:
+    def question(self, event: str | Event[Any, Any], *, path: str = "") -> Any:
         """Returns the input of an event that the workflow is waiting for, such as the order to approve. For a durable
         function, it returns the `question` of `event()`.
         """
-        return _encoding.decode(self._ask("Workflows/GetQuestion", {"id": self.id, "event": event, "path": _path(path)})["value"], self._group.network)
+        return _encoding.decode(self._ask("Workflows/GetQuestion", {"id": self.id, "event": name_of(event), "path": _path(path)})["value"], self._group.network)
 
-    def answer(self, event: str, value: Any = None, *, path: str = "") -> None:
+    @overload
+    def answer(self, event: Event[T, Any], value: T, *, path: str = "") -> None: ...
+    @overload
+    def answer(self, event: Event[None, Any], *, path: str = "") -> None: ...
+    @overload
+    def answer(self, event: str, value: Any = None, *, path: str = "") -> None: ...
+    def answer(self, event: str | Event[Any, Any], value: Any = None, *, path: str = "") -> None:
         """Answers an event of a workflow or durable function. If the event has not been reached yet, the answer is kept
         until it is. If several parts of the workflow are waiting for the event, `path` selects one.
 
         In an actor's method or a durable function, the answer is sent exactly once, when that code commits. If it
         cannot be delivered, the sender's history says so.
         """
+        event, value = outgoing(event, value)
         if not isinstance(event, str):
             raise Refused(f"the first argument of answer() must be the event's name, as in answer(NAME, {event!r}); to list the event names, print result.awaits")
         if receiver := self._receiver():
@@ -326,12 +339,24 @@ class Result(CallHandle, Generic[R]):
         with _encoding.uploaded(value, self._group.network or _client.current(), edition=self._edition) as data:
             self._answer(event, path, data=data)
 
-    def ask(self, event: str, value: Any = None) -> Result[Any]:
+    @overload
+    def ask(self, event: Event[T, Reply], value: T) -> Result[Reply]: ...
+    @overload
+    def ask(self, event: Event[None, Reply]) -> Result[Reply]: ...
+    @overload
+    def ask(self, event: str, value: Any = None) -> Result[Any]: ...
+    def ask(self, event: str | Event[Any, Any], value: Any = None) -> Result[Any]:
         """Answers an event of a durable function, and returns a `Result` for the function's reply.
 
         The reply is the return value or the exception of the handler in `event(name, reply=handler)`. Without a
         handler, it is `None`. If the call ends first, the `Result` fails with a `RemoteError` of the type `unanswered`.
         """
+        declared = DeclaredReply(event) if isinstance(event, Event) else None
+        reply = self._send_ask(*outgoing(event, value))
+        reply._declared = declared
+        return reply
+
+    def _send_ask(self, event: str, value: Any) -> Result[Any]:
         _answers.check_event(event)
         if receiver := self._receiver():
             return Child(receiver[0], _answers.add(receiver[0], "ask", receiver[1], event, value, {}))
@@ -355,8 +380,9 @@ class Result(CallHandle, Generic[R]):
 
         return _editions.of_any(sockets(), self._group.network)
 
-    def refuse(self, event: str, reason: str = "", *, path: str = "") -> None:
+    def refuse(self, event: str | Event[Any, Any], reason: str = "", *, path: str = "") -> None:
         """Refuses an event. The part of the workflow that is waiting for the event fails with `reason`."""
+        event = name_of(event)
         if receiver := self._receiver():
             _answers.add(receiver[0], "answer", receiver[1], event, None, {"path": _path(path), "refusal": reason})
         else:

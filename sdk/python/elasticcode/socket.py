@@ -16,6 +16,7 @@ from ._background import _mux, _outbox
 from ._calls import _children, _dispatch, _tables, _transactions
 from ._results import _answers
 from ._results._declared import Declared
+from ._results._events import Event, outgoing
 from ._transport import _client, _editions, _encoding
 from ._values import _time
 from ._values._introspection import has_annotations
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
     from typing_extensions import ParamSpec
 
     from ._calls._schedules import Schedules
+    from ._calls._static_types import E, Rest, T, TakesElement, TakesInput, TakesSeveral
 
     P = ParamSpec("P")
 else:  # only type checkers need it, and Python 3.9 has none
@@ -56,9 +58,9 @@ def _take(rest: Iterator[Any], most: int) -> tuple[list[Any], bool]:
 
 def policy_of(
     retries: int | None = None,
-    retry_delay: float | str | None = None,
-    time_limit: float | str | None = None,
-    timelimit: float | str | None = None,
+    retry_delay: float | str | timedelta | None = None,
+    time_limit: float | str | timedelta | None = None,
+    timelimit: float | str | timedelta | None = None,
     no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
 ) -> dict[str, Any]:
     """Returns the options of a policy that are set, in the form of _transport._policy."""
@@ -136,9 +138,12 @@ class Socket(Sockets, Generic[P, R]):
     def _edition(self) -> int:
         return _editions.of(self.name, patience=self._enqueue_timeout)
 
+    def _omits_unset(self) -> bool:
+        return _editions.omits_unset([self.name], self._enqueue_timeout)
+
     def _check(self, a: Sequence[Any], k: Mapping[str, Any]) -> None:
         if self._declared is not None:
-            self._declared.check(a, k)
+            self._declared.check(a, k, self._enqueue_timeout if self._connection is None else None)
 
     def run(self, *a: P.args, **k: P.kwargs) -> R:
         """Calls the function, waits, and returns its value or raises its exception."""
@@ -192,7 +197,13 @@ class Socket(Sockets, Generic[P, R]):
             raise Refused("options() does not apply to schedules; their calls use the socket's settings")
         return (MethodSchedules if isinstance(self, MethodSocket) else Schedules)(self.name, self._request)
 
-    def answer(self, event: str, value: Any = None, *, tags: Mapping[str, object]) -> None:
+    @overload
+    def answer(self, event: Event[T, Any], value: T, *, tags: Mapping[str, object]) -> None: ...
+    @overload
+    def answer(self, event: Event[None, Any], *, tags: Mapping[str, object]) -> None: ...
+    @overload
+    def answer(self, event: str, value: Any = None, *, tags: Mapping[str, object]) -> None: ...
+    def answer(self, event: str | Event[Any, Any], value: Any = None, *, tags: Mapping[str, object]) -> None:
         """Answers an event of every unfinished call of this durable function that has all the `tags`. `{}` selects all
         calls.
 
@@ -201,6 +212,7 @@ class Socket(Sockets, Generic[P, R]):
         """
         if isinstance(self, MethodSocket):
             raise Refused(f"answer() would reach the calls of every actor, and not only this one; if you mean that, use Socket({self.name!r}).answer(…)")
+        event, value = outgoing(event, value)
         _answers.check_event(event)
         selected = _tag_list(tags)
         if running := _answers.transaction():
@@ -218,9 +230,9 @@ class Socket(Sockets, Generic[P, R]):
             a, k = _tables.protect(self.name, a, k, self._enqueue_timeout)
         request = self._fields()
         if not (a and k):
-            return request, _encoding.encode(k or a, "an argument", request, edition=self._edition)
-        request["positional"] = [_encoding.encode(v, request=request, edition=self._edition) for v in a]
-        request["named"] = {name: _encoding.encode(v, request=request, edition=self._edition) for name, v in k.items()}
+            return request, _encoding.encode(k or a, "an argument", request, edition=self._edition, omits_unset=self._omits_unset)
+        request["positional"] = [_encoding.encode(v, request=request, edition=self._edition, omits_unset=self._omits_unset) for v in a]
+        request["named"] = {name: _encoding.encode(v, request=request, edition=self._edition, omits_unset=self._omits_unset) for name, v in k.items()}
         if len(k) > 1:
             request["order"] = list(k)
         return request, None
@@ -258,11 +270,11 @@ class Socket(Sockets, Generic[P, R]):
         delay: float | str | timedelta | None = None,
         at: datetime | None = None,
         retries: int | None = None,
-        retry_delay: float | str | None = None,
-        time_limit: float | str | None = None,
-        timelimit: float | str | None = None,
+        retry_delay: float | str | timedelta | None = None,
+        time_limit: float | str | timedelta | None = None,
+        timelimit: float | str | timedelta | None = None,
         no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None = None,
-        enqueue_timeout: float | str | None = None,
+        enqueue_timeout: float | str | timedelta | None = None,
         transaction: Any = None,
     ) -> Socket[P, R]:
         """Returns a copy of this handle that applies the given options to its calls.
@@ -358,14 +370,20 @@ class Socket(Sockets, Generic[P, R]):
         for element in elements:
             self._check([element], {})
             arguments = _tables.protect(self.name, [element], {}, self._enqueue_timeout)[0] if "pandas" in sys.modules else [element]
-            data.append(_encoding.encode(arguments, "an argument", request, edition=self._edition))
+            data.append(_encoding.encode(arguments, "an argument", request, edition=self._edition, omits_unset=self._omits_unset))
             if _encoding.UPLOADS in request:
                 return [self._typed(_dispatch.submit(*self._request([element], {}), force=True)) for element in elements]
         return [self._typed(result) for result in _dispatch.submit_all(request, data)]
 
     # Workflow steps
 
-    def step(self, *a: Any, **k: Any) -> Tree[R]:
+    @overload
+    def step(self) -> Tree[R]: ...
+    @overload
+    def step(self: TakesInput[Rest, T], *a: Rest.args, **k: Rest.kwargs) -> Tree[T]: ...
+    @overload
+    def step(self, *a: P.args, **k: P.kwargs) -> Tree[R]: ...
+    def step(self, *a: Any, **k: Any) -> Tree[Any]:
         """Returns a workflow step that calls the function with the step's input, followed by these arguments."""
         self._refuse_as_part()
         self._check((), k)  # the positions depend on whether the step gets an input
@@ -400,8 +418,16 @@ class Socket(Sockets, Generic[P, R]):
         tree: Tree[R] = self.step(*a, **k)
         return Tree({**tree.document, "input": False})
 
+    @overload
+    def map(self, over: None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]: ...
+    @overload
+    def map(self: TakesElement[E, T], over: Iterable[E], *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[T]]: ...
+    @overload
+    def map(
+        self: TakesSeveral[T], over: Iterable[list[Any] | tuple[Any, ...] | Mapping[str, Any]], *, concurrency: int | None = None, errors: str | None = None
+    ) -> Tree[list[T]]: ...
     @_hints.advises(_hints.FOR_MAPS)
-    def map(self, over: Iterable[Any] | Expression | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]:
+    def map(self, over: Iterable[Any] | Expression | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[Any]]:
         """Returns a workflow that calls the function once for each element of `over`.
 
         If `over` is omitted, the elements come from the workflow's input, such as the result of the previous step.

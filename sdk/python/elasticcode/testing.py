@@ -28,7 +28,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from typing import Any, Callable
 
-from ._testing import _answers, _attempts, _check, _faults, _project, _schedules, _signature, _turns, _workflows
+from ._results._events import name_of, outgoing
+from ._testing import _answers, _attempts, _check, _faults, _mistakes, _project, _schedules, _signature, _turns, _workflows
 from ._testing._failures import Stalled
 from ._testing._local_calls import Scheduler, kind_of
 from ._testing._node import Node, node
@@ -171,12 +172,12 @@ def _info(call: LocalCall) -> dict[str, Any]:
 
 
 @contextlib.contextmanager
-def local(functions: Functions | Iterable[Functions], events: Mapping[str, Any] | None = None) -> Iterator[Local]:
+def local(functions: Functions | Iterable[Functions], events: Mapping[Any, Any] | None = None) -> Iterator[Local]:
     """Returns a context manager in which calls and workflows run in this process.
 
     `functions` is a module, a function, an actor's class, a dict from socket names to functions, or a list of these. If
     a name is defined twice, the dict entry wins, so you can replace a function with a fake. A dict value can also be a
-    `Tree`, which then acts as a saved workflow. `events` maps event names to answers.
+    `Tree`, which then acts as a saved workflow. `events` maps events, or their names, to answers.
     """
     if not isinstance(events, (Mapping, type(None))):
         raise Refused("the second argument (events) must be a dict that maps event names to answers; to use several modules, pass them as a list: testing.local([orders, crawl])")
@@ -186,9 +187,11 @@ def local(functions: Functions | Iterable[Functions], events: Mapping[str, Any] 
         if callable(answer):
             raise Refused(f"events[{name!r}] cannot be a function; to mock a function, pass the mock in the first argument: testing.local([module, {{{name!r}: …}}])")
     plan = _faults.current
-    here = Local(by_socket(functions), events or {}, plan, {} if plan is None else settings_by_socket(functions))
+    answers = dict((name_of(each), answer) if isinstance(answer, Refusal) else outgoing(each, answer) for each, answer in (events or {}).items())
+    here = Local(by_socket(functions), answers, plan, {} if plan is None else settings_by_socket(functions))
     before = _client.use(here)
     try:
+        _mistakes.report(functions)
         with contextlib.nullcontext() if plan is None else plan.block():
             yield here
             here._scheduler.catch_up(retries=True)

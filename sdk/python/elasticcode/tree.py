@@ -11,16 +11,19 @@ import os
 import re
 import sys
 import warnings
-from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Generator, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast
+from functools import partial
+from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast, overload
 
 from . import _hints
 from ._calls import _children, _dispatch, _input
 from ._durable import _scope
 from ._results import _answers
+from ._results._events import Event, name_of, receive
 from ._transport import _client, _editions, _encoding
-from ._values import _time
+from ._values import _edition, _time
 from .errors import Refused, remote_error
 from .result import Result
 
@@ -28,6 +31,7 @@ if TYPE_CHECKING:
     from ._durable._replay import Execution
 
 R = TypeVar("R")
+T = TypeVar("T")
 Part = Any  # a Tree or a Socket
 
 
@@ -48,7 +52,7 @@ class Expression:
         return f"expr({self.text!r})"
 
 
-def expr(text: str) -> Expression:
+def expr(text: str) -> Any:  # type checkers must accept it for any parameter
     """Returns an expression in CEL (Common Expression Language), which is evaluated when the workflow runs. Pass it as
     a keyword argument of `step()`, or as the list for `map()`.
 
@@ -175,17 +179,20 @@ class Tree(Generic[R]):
         if len(given) > 1:
             raise Refused(f"a workflow takes one value as its input, but got {len(given)}; pass the values as a list")
         request: dict[str, Any] = {}
-        request["workflow"] = _encoding.encode(self.document, "the workflow", request, edition=self._edition)
+        request["workflow"] = _encoding.encode(self.document, "the workflow", request, edition=self._edition, omits_unset=self._omits_unset)
         if key:
             request["key"] = str(key)
         if not given:
             return request, None
-        data = _encoding.encode(given[0], request=request, edition=self._edition)
+        data = _encoding.encode(given[0], request=request, edition=self._edition, omits_unset=self._omits_unset)
         _warn_unless_used(self.document)
         return request, data
 
     def _edition(self) -> int:
         return _editions.of_any(_input.sockets(self.document))
+
+    def _omits_unset(self) -> bool:
+        return _editions.omits_unset(_input.sockets(self.document), self._enqueue_timeout)
 
     def with_input(self, value: Any) -> Tree[R]:
         """Returns a copy of this tree that has `value` as the input of its first part.
@@ -217,11 +224,11 @@ class Tree(Generic[R]):
         self,
         *,
         name: str = "",
-        timeout: float | str | None = None,
+        timeout: float | str | timedelta | None = None,
         or_else: Part | None = None,
         on_error: Part | None = None,
         spread: bool = False,
-        enqueue_timeout: float | str | None = None,
+        enqueue_timeout: float | str | timedelta | None = None,
     ) -> Tree[R]:
         """Returns a copy with these options. `timeout` limits the part's total duration, in seconds or as a string such
         as `"3d"`.
@@ -238,6 +245,11 @@ class Tree(Generic[R]):
         """Returns the document that the network runs when a function returns this tree. Its result becomes the call's
         result.
         """
+        if _edition.own() >= 3 and "pydantic" in sys.modules:  # its arguments keep their unset fields, unlike a result
+            from ._values._types import Misfit, portable  # slow to import
+
+            with suppress(Misfit):  # the worker reports it
+                return dict(portable(self.document, sparse=True))
         return self.document
 
     def __iter__(self) -> Iterator[Any]:
@@ -259,9 +271,9 @@ class Tree(Generic[R]):
 class Wait(Tree[Any]):
     """The value of `sleep()` and `event()`. It is a workflow part, and a durable function can await it."""
 
-    def __init__(self, document: dict[str, Any], reply: Callable[[Any], Any] | None = None) -> None:
+    def __init__(self, document: dict[str, Any], reply: Callable[[Any], Any] | None = None, declared: Event[Any, Any] | None = None) -> None:
         super().__init__(document)
-        self._reply = reply
+        self._reply, self._declared = reply, declared
         running = _scope.current.get()
         loop = cast("Execution", running).loop if running is not None and running.durable else None
         # A task of asyncio.gather() that awaits this has no frame of user code.
@@ -283,17 +295,25 @@ class Wait(Tree[Any]):
         if "or_else" in fields or fields.get("gives", "answer") != "answer":
             raise Refused("the arguments or_else= and gives= cannot be used with `await event(…)`; remove them, and catch TimeLimit to handle a timeout")
         details = {key: fields[key] for key in ("question", "replies") if key in fields}
-        answer = yield from execution.event(name, None if timeout is None else _time.seconds(timeout), line, **details)
+        seconds = None if timeout is None else _time.seconds(timeout)
+        answer = yield from (execution.event(name, seconds, line, **details) if self._declared is None else receive(execution, self._declared, seconds, line, details))
         if answer is None:
-            raise remote_error({"type": "timeout", "message": f"event {name} was not answered within {timeout}{'' if isinstance(timeout, str) else 's'}"})
+            raise remote_error({"type": "timeout", "message": f"event {name} was not answered within {timeout}{'' if isinstance(timeout, (str, timedelta)) else 's'}"})
         if "error" in answer:
             raise remote_error(answer["error"])
         if self._reply is None:
             return answer.get("value")
-        return (yield from execution.replies.handle(answer, self._reply).__await__())
+        write = [] if self._declared is None else [partial(self._declared._reply.write, sparse=False)]  # older workers do not take it
+        return (yield from execution.replies.handle(answer, self._reply, *write).__await__())
 
 
-def _options(name: str, timeout: float | str | None, or_else: Part | None, on_error: Part | None) -> dict[str, Any]:
+if TYPE_CHECKING:
+
+    class TypedWait(Wait, Generic[T]):
+        def __await__(self) -> Generator[Any, None, T]: ...
+
+
+def _options(name: str, timeout: float | str | timedelta | None, or_else: Part | None, on_error: Part | None) -> dict[str, Any]:
     made: dict[str, Any] = {"name": name} if name else {}
     if timeout is not None:
         made["timeout"] = timeout
@@ -309,7 +329,7 @@ def _of_list(concurrency: int | None, errors: str | None) -> dict[str, Any]:
 
 
 @_hints.advises(_hints.FOR_LISTS)
-def pipeline(parts: Sequence[Part], *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[Any]:
+def pipeline(parts: Sequence[Part], *, name: str = "", timeout: float | str | timedelta | None = None, or_else: Part | None = None, on_error: Part | None = None) -> Tree[Any]:
     """Returns a workflow that runs `parts` in order. Each receives the previous result as its first argument.
 
     If the pipeline fails, `or_else` runs as a fallback, and its result replaces the pipeline's. `on_error` is a part
@@ -325,7 +345,7 @@ def parallel(
     name: str = "",
     concurrency: int | None = None,
     errors: str | None = None,
-    timeout: float | str | None = None,
+    timeout: float | str | timedelta | None = None,
     or_else: Part | None = None,
     on_error: Part | None = None,
 ) -> Tree[list[Any]]:
@@ -345,7 +365,7 @@ def funnel(
     name: str = "",
     concurrency: int | None = None,
     errors: str | None = None,
-    timeout: float | str | None = None,
+    timeout: float | str | timedelta | None = None,
     or_else: Part | None = None,
     on_error: Part | None = None,
 ) -> Tree[Any]:
@@ -357,7 +377,7 @@ def funnel(
 
 
 def switch(
-    branches: Sequence[tuple[str | Expression, Part]], otherwise: Part | None = None, *, name: str = "", timeout: float | str | None = None, or_else: Part | None = None
+    branches: Sequence[tuple[str | Expression, Part]], otherwise: Part | None = None, *, name: str = "", timeout: float | str | timedelta | None = None, or_else: Part | None = None
 ) -> Tree[Any]:
     """Returns a workflow part that passes its input to the first branch whose condition is true.
 
@@ -398,9 +418,29 @@ def sleep(time: float | str | timedelta) -> Wait:
     return Wait({"sleep": time})
 
 
+@overload
+def event(name: Event[T, Any], *, gives: str | None = None, timeout: float | str | timedelta | None = None, or_else: Part | None = None, question: Any = None) -> TypedWait[T]: ...
+@overload
+def event(name: Event[T, R], *, timeout: float | str | timedelta | None = None, question: Any = None, reply: Callable[[T], R | Awaitable[R]]) -> TypedWait[R]: ...
+@overload
+def event(
+    name: str,
+    *,
+    gives: str | None = None,
+    timeout: float | str | timedelta | None = None,
+    or_else: Part | None = None,
+    question: Any = None,
+    reply: Callable[[Any], Any] | None = None,
+) -> Wait: ...
 @_hints.advises({})
 def event(
-    name: str, *, gives: str | None = None, timeout: float | str | None = None, or_else: Part | None = None, question: Any = None, reply: Callable[[Any], Any] | None = None
+    name: str | Event[Any, Any],
+    *,
+    gives: str | None = None,
+    timeout: float | str | timedelta | None = None,
+    or_else: Part | None = None,
+    question: Any = None,
+    reply: Callable[[Any], Any] | None = None,
 ) -> Wait:
     """Returns a workflow part that waits until `Result.answer()` is called for `name`. `Result.refuse()` fails the
     part.
@@ -408,13 +448,13 @@ def event(
     `gives` selects the part's result: `"input"` (the default), `"answer"` or `"both"`.
 
     In a durable function, `await event(…)` returns the answer. It raises `TimeLimit` after the timeout. If the event is
-    refused, it raises a `RemoteError` whose `type` is `refused`.
+    refused, it raises a `RemoteError` whose `type` is `refused`. If `name` is an `Event`, the answer has its type.
 
     Only a durable function can pass the remaining arguments. `question` is a value of up to 256 KiB that
     `Result.question()` and the approval dialog show. `reply` is a function, which may be `async`, that receives the
     answer. Both `await event(…)` and the caller of `Result.ask()` get its return value or its exception.
     """
-    fields: dict[str, Any] = {"event": name, **_options("", timeout, or_else, None)}
+    fields: dict[str, Any] = {"event": name_of(name), **_options("", timeout, or_else, None)}
     if gives is not None:
         fields["gives"] = gives
     if question is not None or reply is not None:
@@ -429,7 +469,7 @@ def event(
         if not callable(reply):
             raise Refused(f"reply= must be a function that takes the answer, not {reply!r}")
         fields["replies"] = True
-    return Wait(fields, reply)
+    return Wait(fields, reply, name if isinstance(name, Event) else None)
 
 
 @_hints.advises({})
@@ -441,7 +481,7 @@ def segment(
     name: str = "",
     concurrency: int | None = None,
     errors: str | None = None,
-    timeout: float | str | None = None,
+    timeout: float | str | timedelta | None = None,
     or_else: Part | None = None,
     on_error: Part | None = None,
 ) -> Tree[list[list[Any]]]:

@@ -16,7 +16,7 @@ from .bundled._settings import as_text
 from .bundled._values._introspection import signature_of
 from .descriptions import describe
 from .functions import Function
-from .project import has_table
+from .project import check_declarations, has_table
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -100,6 +100,8 @@ class App:
                     methods.check_async(name, value)
                 if self.added.get(name, (None,))[0] is not value:
                     self.add_marked(name, value, settings, "FUNCTION_DURABLE" if is_stateful(value) else "")
+        for module in modules:
+            self.declared["warnings"] += [warning for warning in check_declarations(module, "app") if warning not in self.declared["warnings"]]
 
     def warn_unserved(self, modules: Iterable[ModuleType]) -> None:
         for name, value in definitions(modules):

@@ -34,7 +34,7 @@ def describe_types(manifest: dict[str, list], entry: dict[str, Any], function: C
     from .bundled._values._schema import schema_of
 
     types = declaration(function, actor is not None)
-    entry["input_schema"] = json.dumps(schema_of(types), separators=(",", ":"))
+    entry["input_schema"] = json.dumps(schema_of(declaration(function, actor is not None, 3)), separators=(",", ":"))  # edition 2 drops metadata
     manifest["warnings"] += [warning for warning in unsupported(entry["name"], types, actor) if warning not in manifest["warnings"]]
 
 
@@ -44,7 +44,7 @@ def unsupported(name: str, types: Any, actor: type | None) -> list[str]:
     from .bundled._values._models import Model
     from .bundled._values._types import Unsupported, walk
 
-    places = [("%s: argument %s" % (name, each.name), each.type) for each in types.parameters()]
+    places = [("%s: argument %s" % (name, each.name), each.type) for each in types.parameters() + types.unreadable()]
     places += [(name + ": result", types.result), (name + ": item", types.item)]
     if actor is not None:
         places += [("%s.%s" % (actor.__name__, attribute), declared) for attribute, declared in state_of(actor).attributes.items()]

@@ -19,9 +19,9 @@ HIDDEN = "another decorator hides the function's settings; make it use functools
 OLD_PACKAGE = "actor %s has no inherited methods or computed settings, because the project installs an older elasticcode package; remove or upgrade it"
 
 
-def describe_module(module: ModuleType) -> bytes:
+def describe_module(module: ModuleType, warnings: list[str]) -> bytes:
     """Returns a manifest without sockets. The node merges it into the parser's."""
-    manifest: dict[str, list] = {"functions": [], "warnings": []}
+    manifest: dict[str, list] = {"functions": [], "warnings": warnings}
     for name, value in list(vars(module).items()):
         if issubclass(type(value), type):
             if "__actor_name__" in vars(value) and value.__module__ == module.__name__ and value.__name__ == name:

@@ -25,10 +25,17 @@ class Module:
         self.wait: Any = None  # runs a coroutine; None if hooks do not run
         self.module = load(self.name, hello["file"])
         self.described = b""
+        warnings: list[str] = []
+        if "elasticcode" in sys.modules:
+            from .project import check_declarations
+
+            warnings = check_declarations(self.module, "module")
         if hello.get("describe"):  # before any hotfix, which does not change sockets
             from .module_manifest import describe_module
 
-            self.described = describe_module(self.module)
+            self.described = describe_module(self.module, warnings)
+        else:
+            sys.stderr.writelines("warning: %s\n" % warning for warning in warnings)
         for o in hello.get("overrides", ()):
             # An override runs in the module's namespace, so that it sees the same names as the function that
             # it replaces.

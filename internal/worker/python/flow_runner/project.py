@@ -5,12 +5,27 @@ from __future__ import annotations
 import os
 from importlib.util import find_spec
 
+from .bundled._durable._mistakes import mistakes
+from .bundled._values import _edition
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from types import ModuleType
+
 # For each edition, a module in elasticcode/_values that older packages lack.
 FIRST_MODULES = {"2": "_registry.py", "3": "_introspection.py"}
 
 
 def has_table() -> bool:
     return os.environ.get("FLOW_PROJECT") == "1"
+
+
+def check_declarations(module: ModuleType, kind: str) -> list[str]:
+    """Raises TypeError for a mistake in edition 3. In earlier editions, it returns a warning for each one."""
+    found = list(mistakes(module, kind))
+    if found and _edition.own() >= 3:
+        raise TypeError(found[0])
+    return [mistake + " (edition 3 refuses this)" for mistake in found]
 
 
 def check_package(bundled: str) -> None:

@@ -53,9 +53,10 @@ def row(fields: Mapping[str, Any], a: Sequence[Any], k: Mapping[str, Any]) -> di
     if "policy" in options:
         options["policy"] = _policy.to_api(options["policy"])
     edition = _editions.cached(socket) or 2
+    omits_unset = (lambda: True) if edition >= 3 else None
     uploads: dict[str, Any] = {}
-    args = ",".join(_encoding.encode(value, request=uploads, edition=edition) for value in a)
-    kwargs = ",".join(f"{json.dumps(name)}:{_encoding.encode(value, request=uploads, edition=edition)}" for name, value in k.items())
+    args = ",".join(_encoding.encode(value, request=uploads, edition=edition, omits_unset=omits_unset) for value in a)
+    kwargs = ",".join(f"{json.dumps(name)}:{_encoding.encode(value, request=uploads, edition=edition, omits_unset=omits_unset)}" for name, value in k.items())
     if uploads:
         raise Refused("a call with transaction= cannot have files or large binary values as arguments; store the data yourself, and pass its location")
     return {"key": key, "socket": socket, "args": f"[{args}]", "kwargs": f"{{{kwargs}}}", "options": json.dumps(options)}

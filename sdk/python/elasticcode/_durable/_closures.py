@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from contextvars import copy_context
 
+from .._values._rejection import written
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from contextvars import Context
@@ -16,6 +18,8 @@ class Closure:
     The other variables describe the worker and the turn, so the step gets its own.
     """
 
+    write: Callable[[Any], Any] | None = None  # converts the result, or raises ValueError if it does not fit its type
+
     def __init__(self, function: Callable[[], Any], initial: Context) -> None:
         """initial is the context in which the durable function started."""
         self.function = function
@@ -25,3 +29,7 @@ class Closure:
         """Sets the variables in the current context."""
         for variable, value in self._variables:
             variable.set(value)
+
+    def result(self, value: Any) -> Any:
+        """Returns what to record for the value that the function has returned."""
+        return written(value, self.write)

@@ -82,6 +82,9 @@ class Operations(Transaction):
         self._closures[request] = Closure(function, self._initial)
         return request
 
+    def declare_result(self, step: Request, write: Callable[[Any], Any]) -> None:
+        self._closures[step].write = write
+
     def closure(self, number: int) -> Closure | None:
         """Returns the code of an open step."""
         return self._closures.get(self._open[number]) if number in self._open else None

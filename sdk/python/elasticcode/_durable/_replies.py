@@ -6,6 +6,7 @@ import asyncio
 import inspect
 from typing import TYPE_CHECKING, Any, Callable
 
+from .._values._rejection import written
 from ._transaction import Rejected, dumps
 
 if TYPE_CHECKING:
@@ -34,7 +35,12 @@ class Replies:
         if "ask" in received:
             self._made.append((received["ask"], "null"))
 
-    async def handle(self, received: Json, handler: Callable[[Any], Any]) -> Any:
+    def reject(self, received: Json, reason: str) -> None:
+        """Fails an ask whose value does not fit, instead of acknowledging it."""
+        if "ask" in received:
+            self._made = [*(each for each in self._made if each[0] != received["ask"]), (received["ask"], Rejected(reason, "bad_value"))]
+
+    async def handle(self, received: Json, handler: Callable[[Any], Any], write: Callable[[Any], Any] | None = None) -> Any:
         """Passes an answer to a handler. If the answer is an ask, the handler's result or exception is the reply."""
         ask = received.get("ask")
         try:
@@ -42,7 +48,7 @@ class Replies:
             if inspect.isawaitable(value):
                 value = await value
             if ask:
-                self._made.append((ask, self._encode(value, "result").decode()))
+                self._made.append((ask, self._encode(written(value, write), "result").decode()))
         except BaseException as error:
             if ask:
                 self._made.append((ask, error))

@@ -149,6 +149,7 @@ class Activation:
         if not hasattr(self.instance, "__dict__"):
             raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
         self._encode, self._store, self._durable = encode, store, transaction.durable
+        self._encode_declared = encode  # _encode also writes the stored fields that the code does not declare
         self._declared: State | None = None
         if _edition.own() >= 2:
             from .._values._declarations import state_of  # slow to import
@@ -190,7 +191,8 @@ class Activation:
         if defaults is not None and defaults.has_stored_blobs():
             self._defaults = None
         if self._declared is not None:
-            stored = self._declared.read(stored, self._durable)
+            written, stored = stored, self._declared.read(stored, self._durable)
+            self._encode = self._declared.encoder(self._encode_declared, written, stored)
         self._clear()
         attributes = vars(self.instance)
         for name, value in stored.items():

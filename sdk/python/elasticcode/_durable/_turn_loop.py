@@ -232,10 +232,10 @@ class TurnLoop(_Loop):
                 _raise_after(self._catches - _MAX_CATCHES, error)
         raise error.with_traceback(None)
 
-    def forbid(self, what: str) -> NoReturn:
+    def forbid(self, what: str, remedy: str = "move this to a task, and await its submit()") -> NoReturn:
         """Stalls the call, even if the function catches the exception."""
         if self.stopped is None:
-            self.stopped = Stall("forbidden_io", f"{self.line() or os.path.basename(self._file)}: a durable function cannot {what}; move this to a task, and await its submit()")
+            self.stopped = Stall("forbidden_io", f"{self.line() or os.path.basename(self._file)}: a durable function cannot {what}; {remedy}")
         self._stop(self.stopped)
 
     def next_hash(self) -> int:

@@ -42,6 +42,7 @@ def durable(function: Any = None, /, **settings: Any) -> Any:
     def mark(function: Any) -> Any:
         if not callable(function) or isinstance(function, type):
             raise TypeError(f"@durable can only be applied to an async function, not {function!r}")
+        vars(function)["__durable__"] = True  # so that it is not guarded like a task
         marked = configure(function)
         vars(marked)["__durable__"] = True
         return marked
@@ -57,4 +58,4 @@ def continue_as_new(*args: Any, **named: Any) -> R:  # type: ignore[type-var]
     """
     from .._transport._encoding import encode  # slow to import
 
-    return cast("R", execution("continue_as_new()").continue_as_new(encode([*args, named], "an argument", {}, edition=_edition.own)))
+    return cast("R", execution("continue_as_new()").continue_as_new(encode([*args, named], "an argument", {}, edition=_edition.own, omits_unset=lambda: _edition.own() >= 3)))

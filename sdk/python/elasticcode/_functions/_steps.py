@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import inspect
+from functools import partial
 from typing import TYPE_CHECKING, Any, Callable, TypeVar, overload
 
 from .._durable import _scope
 from .._transport import _policy
+from .._values import _edition
 from ..call import execution_with_steps
 from ..errors import Refused
 from ..result import Child
@@ -14,37 +16,51 @@ from ..socket import policy_of
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Sequence
+    from datetime import timedelta
     from typing import TypedDict
 
     from typing_extensions import Unpack
 
+    from .._values._typed import Typed
+
     class Policy(TypedDict, total=False):
         retries: int | None
-        retry_delay: float | str | None
-        time_limit: float | str | None
-        timelimit: float | str | None
+        retry_delay: float | str | timedelta | None
+        time_limit: float | str | timedelta | None
+        timelimit: float | str | timedelta | None
         no_retry: str | type[BaseException] | Sequence[str | type[BaseException]] | None
 
 
 R = TypeVar("R")
 
 _MAX_NAME = 256  # bytes, as in messages/steps.go
+_DECLARE = "declare its type, as in step(name, function, returns=TYPE)"
 
 
 @overload
 async def step(name: str, function: Callable[[], Awaitable[R]], /, **policy: Unpack[Policy]) -> R: ...
 @overload
 async def step(name: str, function: Callable[[], R], /, **policy: Unpack[Policy]) -> R: ...
-async def step(name: str, function: Callable[[], Any], /, **policy: Any) -> Any:
+@overload
+async def step(name: str, function: Callable[[], object], /, *, returns: type[R], **policy: Unpack[Policy]) -> R: ...
+@overload
+async def step(name: str, function: Callable[[], Awaitable[R]], /, *, returns: object, **policy: Unpack[Policy]) -> R: ...
+@overload
+async def step(name: str, function: Callable[[], R], /, *, returns: object, **policy: Unpack[Policy]) -> R: ...
+async def step(name: str, function: Callable[[], Any], /, *, returns: Any = ..., **policy: Any) -> Any:
     """In a durable function, runs a closure as a call of its own, and records its outcome. The closure may do I/O.
 
     `function` takes no arguments. It can be `async`, return an awaitable, or block. It runs at least once, and never
     again after its outcome is stored. It must not change the durable function's variables, because a replay skips it.
 
-    The step returns its result as decoded from JSON, or raises a `RemoteError`. A replay recognizes the step by `name`,
-    and by the number of earlier steps with that name.
+    The step returns its result, or raises a `RemoteError`. A replay recognizes the step by `name`, and by the number of
+    earlier steps with that name.
 
-    The keywords are the step's policy: `retries`, `retry_delay`, `no_retry` and `time_limit` (alias `timelimit`).
+    `returns` is the result's type, and can be any [supported annotation](values.md#supported-annotations). In edition 3,
+    it defaults to the return annotation of `function`. Without either, a result that JSON would change fails the step.
+    Earlier editions return such a result as JSON.
+
+    The other keywords are the step's policy: `retries`, `retry_delay`, `no_retry` and `time_limit` (alias `timelimit`).
 
     Outside a durable function, and inside another step, `step` only calls `function`.
     """
@@ -62,4 +78,37 @@ async def step(name: str, function: Callable[[], Any], /, **policy: Any) -> Any:
         value = function()
         return await value if inspect.isawaitable(value) else value
     execution = execution_with_steps("step()")
-    return await Child(execution, execution.step(name, function, fields))
+    if returns is ... and _edition.own() < 3:
+        request = execution.step(name, function, fields)
+        if _edition.warns():
+            execution.declare_result(request, partial(_warn_if_changed, name, request.fields["line"]))
+        return await Child(execution, request)
+    if not hasattr(execution, "declare_result"):
+        raise Refused("upgrade required: this node does not support returns=")
+    typed = _result_type(name, function, returns, execution.program.function.__module__)
+    request = execution.step(name, function, fields)
+    execution.declare_result(request, typed.write)
+    value = await Child(execution, request)
+    try:
+        return typed.read(value)
+    except ValueError as error:
+        raise Refused(str(error)) from None
+
+
+def _result_type(name: str, function: Callable[[], Any], returns: Any, module: str) -> Typed:
+    """Refuses an unusable annotation before the step has had any effect."""
+    from .._values._typed import Typed, compiled, result_of  # slow to import
+    from .._values._types import JSON, Unsupported
+
+    declared, place = result_of(function) if returns is ... else compiled(returns, module), f"step {name}: result"
+    if isinstance(declared, Unsupported):
+        raise Refused(f"{place}: {declared.problem}; {declared.remedy}" + ", or pass returns=" * (returns is ...))
+    return Typed(declared, place, _DECLARE if declared is JSON else "")
+
+
+def _warn_if_changed(name: str, line: str, value: Any) -> Any:
+    try:
+        _result_type(name, object, Any, "").write(value)
+    except ValueError as error:
+        _edition.warn(line or name, f"a step's result keeps its declared type, or is refused: {error}")
+    return value

@@ -12,6 +12,8 @@ from . import _answers
 from ._handle import CallHandle
 
 if TYPE_CHECKING:
+    from datetime import timedelta
+
     from .._durable._replay import Execution
     from .._durable._transaction import Request, Transaction
 
@@ -44,7 +46,7 @@ class ChildHandle(CallHandle, Generic[R]):
         yield from self._execution().wait(self._request)
         return self.result()
 
-    def result(self, timeout: float | str | None = None) -> R:
+    def result(self, timeout: float | str | timedelta | None = None) -> R:
         error = self.exception()
         if error is not None:
             raise error
@@ -52,7 +54,7 @@ class ChildHandle(CallHandle, Generic[R]):
         value = self._request.outcome.get("value")
         return cast(R, value if self._declared is None else self._declared.convert(value))
 
-    def exception(self, timeout: float | str | None = None) -> FlowError | None:
+    def exception(self, timeout: float | str | timedelta | None = None) -> FlowError | None:
         execution, outcome = self._execution(), self._request.outcome
         if outcome is None:
             self._refuse("blocking on a call", "write `await result`")
@@ -90,7 +92,7 @@ class ChildHandle(CallHandle, Generic[R]):
         running = _answers.transaction()
         return (running, self._request) if running is self._transaction else None
 
-    def get(self, timeout: float | str | None = None) -> R:
+    def get(self, timeout: float | str | timedelta | None = None) -> R:
         self._refuse("get()", "write `await result`, or `await asyncio.wait_for(result, seconds)`")
 
     @property

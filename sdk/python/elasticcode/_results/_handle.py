@@ -17,6 +17,7 @@ from . import _notebook
 
 if TYPE_CHECKING:
     from ._declared import Declared
+    from ._events import DeclaredReply
 
 _REPORT_WAIT_AFTER = 0.25  # seconds; a report costs a log entry
 
@@ -27,7 +28,7 @@ class CallHandle:
     _group: Group
     _index = 0
     _failure: FlowError | None = None  # the rebuilt exception, or the error that ended a callback's wait
-    _declared: Declared | None = None  # set if the caller knows the function
+    _declared: Declared | DeclaredReply | None = None  # set if the caller knows the function
 
     @property
     def _id(self) -> str:

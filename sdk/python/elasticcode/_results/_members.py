@@ -72,7 +72,9 @@ class Members:
             return [(i, _encoding.decode(json.dumps(member), result._group.network)) for i, member in enumerate(json.loads(text)) if not known >> i & 1], True
         value = result.get()
         if not isinstance(value, list):
-            raise TypeError(f"call {result.id} returned a value of type {type(value).__name__}, not a list; use get() to read the result instead of iterating over it")
+            raise TypeError(
+                f"call {result.id} returned a value of type {type(value).__name__}, not a list; use get() to read the result instead of iterating over it, or items() to read what the call emits"
+            )
         return list(enumerate(value)), True
 
     def _keep(self, members: list[tuple[int, Any]], ended: bool) -> None:

@@ -8,13 +8,14 @@ from typing import Any, Protocol
 from .._background._group import Group
 from ..errors import FlowError
 from ._declared import Declared
+from ._events import DeclaredReply
 
 
 class Pending(Protocol):
     """A call or workflow whose outcome may not be known yet. Result documents these members."""
 
     _group: Group
-    _declared: Declared | None
+    _declared: Declared | DeclaredReply | None
 
     @property
     def id(self) -> str: ...

@@ -123,7 +123,7 @@ def run_step(scheduler: Scheduler, call: LocalCall) -> None:
             value = _awaited(settled(value), attempt, closure.function)
         if isinstance(value, Tree):
             raise Rejected("a step cannot return a workflow, sleep() or event(); await it in the durable function instead")
-        return encode(value, "result", SimpleNamespace(__binary__=True) if hasattr(getattr(parent.function, "function", parent.function), "__binary__") else None)
+        return encode(closure.result(value), "result", SimpleNamespace(__binary__=True) if hasattr(getattr(parent.function, "function", parent.function), "__binary__") else None)
 
     def start(attempt: Attempt) -> Any:
         with attempt.watching(closure.function):
@@ -135,7 +135,7 @@ def run_step(scheduler: Scheduler, call: LocalCall) -> None:
 
 def _document(tree: Tree[Any], call: LocalCall) -> Document:
     try:
-        text = _signature.stored(tree.document, "the result", call.function)
+        text = _signature.stored(tree.__workflow__(), "the result", call.function)
     except Refused as refusal:
         raise Rejected(str(refusal)) from None
     positional, named = arguments_of(call.request, json.loads) if isinstance(call.function, Saved) else ([], {})

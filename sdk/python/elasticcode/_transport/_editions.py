@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, WeakSet
 
 from .._values import _edition
 from ..errors import Denied, NotFound, Unreachable
@@ -27,6 +27,7 @@ class _Answer(NamedTuple):
 
 _FIRST = _Answer(1, {})
 _cache: WeakKeyDictionary[_client.Network, dict[str, _Answer]] = WeakKeyDictionary()
+_unreachable: WeakSet[_client.Network] = WeakSet()
 
 
 def of(socket: str, network: _client.Network | None = None, patience: float = _client.RETRY_TIMEOUT) -> int:
@@ -34,6 +35,35 @@ def of(socket: str, network: _client.Network | None = None, patience: float = _c
     if own := network.edition if isinstance(network, _client.Here) else _edition.own():
         return own
     return _ask(socket, network or _client.current(), patience).edition
+
+
+def is_third(socket: str, patience: float) -> bool:
+    """Reports whether a socket has edition 3. Earlier editions buffer their calls during an outage, so it waits for an
+    unreachable network only once, and does not raise.
+    """
+    if known := cached(socket):
+        return known >= 3
+    network = _client.current()
+    try:
+        edition = of(socket, network, 0 if network in _unreachable else patience)
+    except Unreachable:
+        if network not in _unreachable:
+            import logging  # slow to import
+
+            logging.getLogger("elasticcode").warning("cannot read the edition of %s, so the rules of edition 3 do not apply until a node responds", socket)
+            _unreachable.add(network)
+        return False
+    _unreachable.discard(network)
+    return edition >= 3
+
+
+def omits_unset(sockets: Iterable[str], patience: float) -> bool:
+    """Reports whether the arguments for some sockets omit the unset fields of pydantic models."""
+    for socket in sockets:
+        if is_third(socket, patience):
+            return True
+        _edition.warn(f"{socket}: models", "the unset fields of an argument stay unset")
+    return False
 
 
 def tables(socket: str, patience: float) -> Mapping[str, int]:

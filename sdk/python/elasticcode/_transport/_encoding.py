@@ -57,13 +57,15 @@ def uploaded(value: Any, network: Network, what: str = "the argument", binary: b
         request[UPLOADS].delete()
 
 
-def encode(value: Any, what: str = "the argument", request: dict[str, Any] | None = None, binary: bool = False, edition: Edition = 1) -> str:
+def encode(
+    value: Any, what: str = "the argument", request: dict[str, Any] | None = None, binary: bool = False, edition: Edition = 1, omits_unset: Callable[[], bool] | None = None
+) -> str:
     """Returns a value as JSON. Raises Refused if it cannot be encoded.
 
     Blobs that have yet to be stored are added to request[UPLOADS]. Without a request, only inline blobs are allowed.
     """
     writer = _Sender(edition)
-    writer.request, writer.binary = request, binary
+    writer.request, writer.binary, writer.omits_unset = request, binary, omits_unset
     try:
         text = writer.write(value)
         if not text.isascii():

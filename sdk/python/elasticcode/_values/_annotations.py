@@ -15,11 +15,15 @@ from collections import abc
 from typing import Any
 
 from ._binary import Content, Data, Reference, data_kind
-from ._containers import Collection, DataClass, Field, Mapping, NamedItems, Record, Tuple, TypedItems
+from ._constraints import Constrained, is_field, understood
+from ._containers import Collection, Mapping, Tuple
+from ._fields import has_adapter
 from ._introspection import annotations_of
-from ._models import Model
+from ._models import Adapted, Model
+from ._records import DataClass, Field, NamedItems, OrderedItems, Record, Struct, TypedItems
 from ._registry import REGISTERED
-from ._types import ANY, NONE, Choice, Misfit, Parsed, Primitive, Recursion, Registered, Type, Union, Unsupported, parse_time
+from ._types import ANY, JSON, NONE, Choice, Misfit, Parsed, Primitive, Recursion, Registered, Type, Unreadable, Unsupported, parse_time
+from ._unions import ExactUnion, Union
 
 _PRIMITIVES = {cls: Primitive(cls) for cls in (NONE, bool, int, float, str)}
 _COLLECTIONS: dict[Any, type] = {
@@ -44,7 +48,9 @@ class _Unions(ast.NodeTransformer):
 class Scope:
     """The names and type variables that the annotations of one function or class can use."""
 
-    def __init__(self, names: abc.Mapping[str, Any], variables: dict[Any, Type] | None = None, records: dict[Any, Type] | None = None) -> None:
+    def __init__(self, names: abc.Mapping[str, Any], variables: dict[Any, Type] | None = None, records: dict[Any, Type] | None = None, *, edition: int = 2) -> None:
+        self._edition = edition
+        self._any, self._union, self._typed_dict = (JSON, ExactUnion, OrderedItems) if edition >= 3 else (ANY, Union, TypedItems)
         self._names, self._variables = names, variables or {}
         self._records = {} if records is None else records  # all scopes of one function share them
         self._aliases: dict[Any, Type] = {}
@@ -54,7 +60,7 @@ class Scope:
         module = getattr(sys.modules.get(owner.__module__), "__dict__", {})
         own = {each.__name__: each for each in getattr(owner, "__type_params__", ())}
         names = collections.ChainMap(own, module, {owner.__name__: owner}, {name: each for name, each in getattr(owner, "__dict__", {}).items() if isinstance(each, type)})
-        return Scope(names, dict(zip(getattr(owner, "__parameters__", ()), arguments)), self._records)
+        return Scope(names, dict(zip(getattr(owner, "__parameters__", ()), arguments)), self._records, edition=self._edition)
 
     def resolve(self, hint: Any) -> Any:
         """Evaluates an annotation that is a string. Returns an Unsupported if that fails."""
@@ -71,23 +77,29 @@ class Scope:
                     tree = ast.fix_missing_locations(_Unions().visit(ast.parse(text.strip(), mode="eval")))
                     hint = eval(compile(tree, "<annotation>", "eval"), {"__union__": lambda *members: typing.Union[members]}, names)
             except Exception as error:
-                return Unsupported(text, f"the annotation {text} cannot be resolved ({error})", "import its names at run time, at the top level of the module")
+                return Unreadable(text, error)
         return hint
 
     def compile(self, hint: Any, default: Any = ...) -> Type:
         """Returns the type for an annotation. A default of None makes it optional."""
         if default is None:
             declared = self.compile(hint)
-            return declared if NONE in declared.exact else Union([declared, _PRIMITIVES[NONE]])
+            return declared if NONE in declared.exact else self._union([declared, _PRIMITIVES[NONE]])
+        if is_field(default):
+            return self._constrained(self.compile(hint), [default])
         if isinstance(text := getattr(hint, "__forward_arg__", hint), str):
             return self._alias(text, text, lambda: self._compile(self.resolve(hint)))
-        return self._compile(hint)
+        return _or_unreadable(hint, lambda: self._compile(hint))
+
+    def _constrained(self, inner: Type, metadata: abc.Iterable[Any]) -> Type:
+        found = list(understood(metadata)) if self._edition >= 3 and not isinstance(inner, Unsupported) else []
+        return Constrained(inner, found) if found else inner
 
     def _alias(self, key: Any, name: str, compile: abc.Callable[[], Type], known: dict[Any, Type] | None = None) -> Type:
         known = self._aliases if known is None else known
         if key not in known:
             recursion = known[key] = Recursion(name)
-            recursion.target = known[key] = compile()
+            recursion.target = known[key] = _or_unreadable(name, compile)
         return known[key]
 
     def _compile(self, hint: Any) -> Type:
@@ -95,18 +107,20 @@ class Scope:
             return hint
         if hint is None:
             return _PRIMITIVES[NONE]
-        if hint is object or hint is inspect.Parameter.empty or special_name(hint) in ("Any", "NoReturn", "Never", "Final"):
+        if hint is inspect.Parameter.empty:
             return ANY
+        if hint is object or special_name(hint) in ("Any", "NoReturn", "Never", "Final"):
+            return self._any
         if isinstance(hint, typing.TypeVar):
-            return self._variables.get(hint) or (ANY if hint.__bound__ is None else self.compile(hint.__bound__))
+            return self._variables.get(hint) or (self._any if hint.__bound__ is None else self.compile(hint.__bound__))
         if hasattr(hint, "__metadata__"):  # Annotated
-            return self.compile(hint.__origin__)
+            return self._constrained(self.compile(hint.__origin__), hint.__metadata__)
         origin, arguments = typing.get_origin(hint) or hint, typing.get_args(hint)
         if hasattr(origin, "__supertype__"):  # NewType
             return self.compile(origin.__supertype__)
         if any(origin is union for union in _UNIONS):
-            members = [self.compile(each) for each in arguments]
-            return ANY if ANY in members else Union(members)
+            members = [self.compile(each) for each in arguments if each is not getattr(sys.modules.get("msgspec"), "UnsetType", ...)]
+            return self._any if self._any in members else self._union(members)
         if special_name(origin) in _QUALIFIERS:
             return self.compile(arguments[0])
         if special_name(origin) == "Literal":
@@ -128,7 +142,7 @@ class Scope:
             items = [self.compile(each) for each in arguments if each != ()]
             return Tuple(_name(cls, items), items)
         inner = [self.compile(each) for each in arguments if each is not ...]
-        first, second = (*inner, ANY, ANY)[:2]
+        first, second = (*inner, self._any, self._any)[:2]
         if cls is tuple or cls in _COLLECTIONS:
             return Collection(f"tuple[{first.name}, ...]" if cls is tuple and inner else _name(cls, inner), _COLLECTIONS.get(cls, tuple), first)
         if cls in _MAPPINGS:
@@ -143,23 +157,31 @@ class Scope:
         name = _name(cls, arguments)
 
         def fields(required: abc.Mapping[str, bool], defaults: abc.Mapping[str, Any]) -> dict[str, Field]:
-            declared = self.attributes(cls, arguments)
-            return {name: Field(declared[name][0].compile(declared[name][1], defaults.get(name, ...)) if name in declared else ANY, required[name]) for name in required}
+            typed = {each.name: (self.of(cls), each.type) for each in getattr(cls, "__attrs_attrs__", ()) if each.type}  # by attr.ib(type=…)
+            declared = {**typed, **self.attributes(cls, arguments)}
+            return {name: Field(declared[name][0].compile(declared[name][1], defaults.get(name, ...)) if name in declared else self._any, required[name]) for name in required}
 
         if dataclasses.is_dataclass(cls):
             own, missing = dataclasses.fields(cls), dataclasses.MISSING
             required = {each.name: each.init and each.default is missing and each.default_factory is missing for each in own}
             return DataClass(name, cls, lambda: fields(required, {each.name: each.default for each in own}))
+        if hasattr(cls, "__attrs_attrs__"):
+            nothing = sys.modules["attr"].NOTHING
+            required = {each.name: each.init and each.default is nothing for each in cls.__attrs_attrs__}
+            return Struct(name, cls, lambda: fields(required, {each.name: each.default for each in cls.__attrs_attrs__}))
+        if hasattr(cls, "__struct_encode_fields__"):
+            given, nothing = dict(zip(reversed(cls.__struct_fields__), reversed(cls.__struct_defaults__))), sys.modules["msgspec"].NODEFAULT
+            return Struct(name, cls, lambda: fields({each: given.get(each, nothing) is nothing for each in cls.__struct_fields__}, given))
         if issubclass(cls, tuple) and hasattr(cls, "_fields"):
             defaults = getattr(cls, "_field_defaults", {})
             return NamedItems(name, cls, lambda: fields({each: each not in defaults for each in getattr(cls, "_fields", ())}, defaults))
         if issubclass(cls, dict) and hasattr(cls, "__total__"):
-            return TypedItems(name, cls, lambda: fields(self._required_keys(cls), {}))
+            return self._typed_dict(name, cls, lambda: fields(self._required_keys(cls), {}))
         if _is_subclass(cls, "pydantic.main.BaseModel"):
             scope = self.of(cls)
             if not hasattr(cls, "model_fields"):  # pydantic 1
                 return Model(name, cls, lambda: {key: Field(ANY, bool(each.required)) for key, each in cls.__fields__.items()})
-            return Model(name, cls, lambda: {key: Field(scope.compile(each.annotation), each.is_required()) for key, each in _model_fields(cls).items()})
+            return Model(name, cls, lambda: {key: Field(scope.compile(each.annotation), each.is_required(), tuple(understood([each]))) for key, each in _model_fields(cls).items()})
         return None
 
     def _required_keys(self, cls: Any) -> dict[str, bool]:
@@ -176,6 +198,14 @@ class Scope:
                 if isinstance(origin := typing.get_origin(base), type) and origin is not typing.Generic:
                     scopes.setdefault(origin, self.of(origin, [scope.compile(argument) for argument in typing.get_args(base)]))
         return {name: (scopes[each], hint) for each in reversed(cls.__mro__) for name, hint in annotations_of(each).items()}
+
+
+def _or_unreadable(hint: Any, compile: abc.Callable[[], Type]) -> Type:
+    """Catches the errors of the parts that Python evaluates lazily, such as the value of an alias."""
+    try:
+        return compile()
+    except Exception as error:
+        return Unreadable(str(hint), error)
 
 
 def special_name(hint: Any) -> str:
@@ -238,9 +268,9 @@ def _scalar(cls: Any) -> Type | None:
         return Parsed(cls, "string", cls, spelled=True)
     if _is_subclass(cls, "uuid.UUID"):
         return Parsed(cls, "string", cls, format="uuid")
-    if _is_subclass(cls, "pathlib.PurePath") or _is_subclass(cls, "zoneinfo.ZoneInfo"):
+    if _is_subclass(cls, "pathlib.PurePath") or _is_subclass(cls, "zoneinfo.ZoneInfo") or _is_subclass(cls, "ipaddress._IPAddressBase"):
         return Parsed(cls, "string", cls)
     for name, json_type in (("floating", "number"), ("integer", "integer"), ("bool_", "boolean")):
         if _is_subclass(cls, "numpy." + name) and cls in sys.modules["numpy"].sctypeDict.values() and not _is_subclass(cls, "numpy.timedelta64"):
             return Parsed(cls, json_type, cls)
-    return None
+    return Adapted(cls) if has_adapter(cls) else None

@@ -1,17 +1,16 @@
-"""Compiled annotations of lists, tuples, sets, dicts and classes with fields. See _types."""
+"""Compiled annotations of lists, tuples, sets and dicts. See _types."""
 
 from __future__ import annotations
 
-import dataclasses
 import json
 from collections import deque
 from collections.abc import Iterable, Sequence
-from functools import cached_property
 from operator import is_
-from typing import Any, Callable, NamedTuple
+from typing import Any
 
-from ._types import ANY, DRY, Changed, Misfit, Reading, Type, preview, same
-from ._writer import SCALARS, is_model, quoted, short
+from ._differences import subscript
+from ._types import ANY, DRY, Anything, Changed, Misfit, Reading, Type, preview, same
+from ._writer import SCALARS, short
 
 
 def _each(types: Iterable[Type], values: Iterable[Any], reading: Reading) -> list[Any]:
@@ -34,6 +33,14 @@ def _check_each(types: Iterable[Type], values: Iterable[Any]) -> bool:
     return exact
 
 
+def _verify_each(types: Iterable[Type], values: Iterable[Any], sparse: bool) -> None:
+    for i, (declared, value) in enumerate(zip(types, values)):
+        try:
+            declared.verify(value, sparse)
+        except Misfit as misfit:
+            raise misfit.at(f"[{i}]") from None
+
+
 class Collection(Type):
     """Any number of items of one type."""
 
@@ -45,7 +52,7 @@ class Collection(Type):
         if type(value) not in (list, self.cls):
             raise self.misfit(value)
         made = value
-        if not (self.item is ANY and not reading.loads or self.item.exact.issuperset(map(type, value))):
+        if not (type(self.item) is Anything and not reading.loads or self.item.exact.issuperset(map(type, value))):
             made = _each([self.item] * len(value), value, reading)
             if self.plain and all(map(is_, made, value)):
                 return value
@@ -69,6 +76,12 @@ class Collection(Type):
         if self.cls in (set, frozenset) and (not exact or self.item is ANY):
             self.read(preview(value), DRY)
         return exact
+
+    def verify(self, value: Any, sparse: bool) -> None:
+        if type(value) is not self.cls or getattr(value, "maxlen", None) is not None:
+            super().verify(value, sparse)
+        elif not self.item.exact.issuperset(map(type, value)):
+            _verify_each([self.item] * len(value), value, sparse)
 
     def parts(self) -> Iterable[Type]:
         return (self.item,)
@@ -96,6 +109,12 @@ class Tuple(Type):
         self._check_length(value)
         return _check_each(self.items, value)
 
+    def verify(self, value: Any, sparse: bool) -> None:
+        if type(value) is not tuple:
+            return super().verify(value, sparse)
+        self._check_length(value)
+        _verify_each(self.items, value, sparse)
+
     def parts(self) -> Iterable[Type]:
         return self.items
 
@@ -110,13 +129,13 @@ class Mapping(Type):
         if type(value) not in (dict, self.cls):
             raise self.misfit(value)
         made = value
-        if not (self._text_keys and (self.item is ANY and not reading.loads or self.item.exact.issuperset(map(type, value.values())))):
+        if not (self._text_keys and (type(self.item) is Anything and not reading.loads or self.item.exact.issuperset(map(type, value.values())))):
             made, read = {}, self.item.read
             for key, inner in value.items():
                 try:
                     made[key if self._text_keys else self._read_key(key)] = read(inner, reading)
                 except Misfit as misfit:
-                    raise misfit.at(_subscript(key)) from None
+                    raise misfit.at(subscript(key)) from None
             if self.plain and all(map(is_, made.values(), value.values())):
                 return value
         return made if self.cls is dict else self.cls(made)
@@ -141,8 +160,20 @@ class Mapping(Type):
                     exact &= self._check_key(key)
                 exact &= type(inner) in quick or self.item.check(inner)
             except Misfit as misfit:
-                raise misfit.at(_subscript(key)) from None
+                raise misfit.at(subscript(key)) from None
         return exact
+
+    def verify(self, value: Any, sparse: bool) -> None:
+        if type(value) is not self.cls:
+            return super().verify(value, sparse)
+        if not (self._text_keys and {str}.issuperset(map(type, value))):
+            Type.verify(Mapping(self.name, dict, self.key, ANY), dict.fromkeys(value), sparse)
+        for key, inner in value.items():
+            try:
+                if type(inner) not in self.item.exact:
+                    self.item.verify(inner, sparse)
+            except Misfit as misfit:
+                raise misfit.at(subscript(key)) from None
 
     def _check_key(self, key: Any) -> bool:
         exact = self.key.check(key)
@@ -154,141 +185,3 @@ class Mapping(Type):
 
     def parts(self) -> Iterable[Type]:
         return self.key, self.item
-
-
-def _subscript(key: Any) -> str:
-    return f"[{quoted(key) if type(key) is str else short(key)}]"
-
-
-class Field(NamedTuple):
-    type: Type
-    required: bool
-
-
-class Record(Type):
-    """A class with named fields. They are compiled at first use, because they can refer to the class itself."""
-
-    def __init__(self, name: str, cls: Any, compile_fields: Callable[[], dict[str, Field]]) -> None:
-        self.name, self.cls, self.classes, self._compile_fields = name, cls, (cls,), compile_fields
-
-    @cached_property
-    def fields(self) -> dict[str, Field]:
-        return self._compile_fields()
-
-    @cached_property
-    def _readers(self) -> list[tuple[str, frozenset[type], Callable[[Any, Reading], Any], bool]]:
-        return [(name, field.type.exact, field.type.read, field.required) for name, field in self.fields.items()]
-
-    def read_fields(self, value: dict[str, Any], reading: Reading) -> dict[str, Any]:
-        made = {}
-        try:
-            for name, exact, read, required in self._readers:
-                if name in value:
-                    inner = value[name]
-                    made[name] = inner if type(inner) in exact else read(inner, reading)
-                elif required:
-                    raise self._missing(name)
-        except Misfit as misfit:
-            raise misfit.at("." + name) from None
-        return made
-
-    def _missing(self, name: str) -> Misfit:
-        return Misfit(f"expected {self.fields[name].type.name}, but the field is missing", f"supply it, or make it optional in {self.name}")
-
-    def check_fields(self, value: dict[str, Any]) -> bool:
-        exact = True
-        try:
-            for name, field in self.fields.items():
-                if name in value:
-                    exact &= field.type.check(value[name])
-                elif field.required:
-                    raise self._missing(name)
-        except Misfit as misfit:
-            raise misfit.at("." + name) from None
-        return exact
-
-    def check(self, value: Any) -> bool:
-        if type(value) is not self.cls and (extra := [name for name in _field_names(value) if name not in self.fields]):
-            kind = type(value).__name__
-            raise Changed(f"{kind} is declared as {self.name}, and would lose its field {extra[0]}", f"declare {kind}, or convert the value to {self.name}")
-        return super().check(value)
-
-    def parts(self) -> Iterable[Type]:
-        return [field.type for field in self.fields.values()]
-
-
-def _field_names(value: Any) -> Iterable[str]:
-    kind = type(value)
-    if dataclasses.is_dataclass(kind):
-        return [field.name for field in dataclasses.fields(kind)]
-    if is_model(value):
-        return list(getattr(kind, "model_fields", None) or kind.__fields__)
-    return getattr(kind, "_fields", ()) if isinstance(value, tuple) else ()
-
-
-class DataClass(Record):
-    @cached_property
-    def _computed(self) -> list[str]:
-        return [field.name for field in dataclasses.fields(self.cls) if not field.init]
-
-    def read(self, value: Any, reading: Reading) -> Any:
-        if type(value) is not dict:
-            if isinstance(value, self.cls):
-                return value
-            raise self.misfit(value)
-        fields = self.read_fields(value, reading)
-        computed = [(name, fields.pop(name)) for name in self._computed if name in fields] if self._computed else ()
-        try:
-            made = self.cls(**fields)
-        except Exception as error:
-            raise self.misfit(value, f"{type(error).__name__}: {error}") from None
-        for name, inner in computed:
-            object.__setattr__(made, name, inner)
-        return made
-
-    def check_own(self, value: Any) -> bool:
-        exact = self.check_fields({name: getattr(value, name) for name in self.fields if hasattr(value, name)})
-        if hasattr(self.cls, "__post_init__") or not self.cls.__dataclass_params__.init:  # the constructor may change the fields
-            sent = preview(value)
-            arriving = self.read(sent, DRY)
-            if exact and not same(sent, preview(arriving)):
-                raise self.changed(value, arriving, "make the constructor accept the values of the fields unchanged, or register the class")
-        return exact
-
-
-class NamedItems(Record):
-    """A NamedTuple, which is sent as a list."""
-
-    def read(self, value: Any, reading: Reading) -> Any:
-        if not isinstance(value, (list, tuple, dict)):
-            raise self.misfit(value)
-        return self.cls._make({**self.cls._field_defaults, **self.read_fields(self._named(value), reading)}[name] for name in self.fields)
-
-    def _named(self, value: Any) -> dict[str, Any]:
-        return value if isinstance(value, dict) else dict(zip(self.fields, value))
-
-    def check(self, value: Any) -> bool:
-        if isinstance(value, (list, tuple)) and len(value) > len(self.fields):
-            raise Changed(f"{short(value)} is declared as {self.name}, and would lose its last items", f"declare a tuple of {len(value)} items")
-        return super().check(value)
-
-    def check_own(self, value: Any) -> bool:
-        return self.check_fields(self._named(value))
-
-
-class TypedItems(Record):
-    """A TypedDict."""
-
-    def read(self, value: Any, reading: Reading) -> Any:
-        if type(value) is not dict:
-            raise self.misfit(value)
-        return self.read_fields(value, reading)
-
-    def owns(self, value: Any) -> bool:
-        return isinstance(value, dict)
-
-    def check_own(self, value: Any) -> bool:
-        exact = self.check_fields(value)
-        if extra := [key for key in value if key not in self.fields]:
-            raise Changed(f"the dict is declared as {self.name}, and would lose its key {short(extra[0])}", f"add the key to {self.name}, or remove it from the dict")
-        return exact

@@ -1,4 +1,4 @@
-"""What a function or an actor's class declares in edition 2. See _durable._scope for the rules on imports."""
+"""What a function or an actor's class declares, from edition 2 on. See _durable._scope for the rules on imports."""
 
 from __future__ import annotations
 
@@ -10,13 +10,21 @@ import typing
 from collections import ChainMap, abc
 from typing import Any, NamedTuple
 
+from . import _edition
 from ._annotations import Scope, special_name
+from ._constraints import Constrained
 from ._containers import Collection
+from ._differences import difference
 from ._introspection import signature_of
+from ._models import Model
+from ._records import Record
 from ._registry import REGISTERED
 from ._rejection import Rejected
 from ._tags import is_blob, is_data
-from ._types import ANY, Changed, Misfit, NeedsSpelling, Reading, Type, Unsupported, article, same
+from ._types import ANY, DRY, Anything, Changed, Misfit, NeedsSpelling, Reading, Type, Unreadable, Unsupported, article, same, walk
+from ._unions import Union
+from ._unknown_fields import UnknownFields
+from ._wrappers import keeps_positions
 from ._writer import SCALARS, quoted, short
 
 ROUTES = ("plugs", "output")  # the parameters that a worker supplies
@@ -38,8 +46,10 @@ _UNDECLARED = Parameter("", ANY)
 class Declaration:
     """The types of a function's parameters, result and items. A method's first argument is undeclared."""
 
-    def __init__(self, function: Any, method: bool = False) -> None:
-        self.positional: list[Parameter] = []
+    def __init__(self, function: Any, method: bool = False, edition: int = 2) -> None:
+        self.edition = edition
+        self.positional: list[Parameter] = []  # without those that a decorator seems to supply
+        self._all_positional: list[Parameter] = []
         self.named: dict[str, Parameter] = dict.fromkeys(["actor_id"] if method else [], _UNDECLARED)
         self.other_positional = self.other_named = _UNDECLARED
         self.result: Type = ANY
@@ -47,7 +57,9 @@ class Declaration:
         self._first, self._is_wrapped = int(method), False
         if not hasattr(function, "__webhook__"):  # it converts its request and its response itself
             self._compile(function)
-        self._exact = [parameter.type.exact for parameter in self.positional]
+        self._is_uncertain = len(self.positional) < len(self._all_positional)
+        self._keeps_positions = self._is_uncertain and keeps_positions(function)
+        self._exact = [frozenset() if self._is_uncertain else parameter.type.exact for parameter in self.positional]
 
     def _compile(self, function: Any) -> None:
         try:
@@ -55,8 +67,7 @@ class Declaration:
         except (TypeError, ValueError):
             return
         inner = inner.func if isinstance(inner, functools.partial) else inner
-        names = getattr(inner, "__globals__", None) or getattr(sys.modules.get(getattr(inner, "__module__", "")), "__dict__", {})
-        scope = Scope(ChainMap({each.__name__: each for each in getattr(inner, "__type_params__", ())}, names))
+        scope = Scope(names_of(inner), edition=self.edition)
         outer: Any = function
         while hasattr(outer, "__converts__") and outer.__converts__ is outer:
             outer = outer.__wrapped__
@@ -70,7 +81,7 @@ class Declaration:
         if inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner):
             if any(origin is each for each in _GENERATORS):
                 self.item, self.result = (scope.compile(arguments[at]) if at < len(arguments) else ANY for at in (0, 2))
-            elif (declared := scope.compile(returns)) is not ANY:
+            elif not isinstance(declared := scope.compile(returns), Anything):
                 problem = f"the annotation {declared.name} does not describe a generator"
                 self.item = declared if isinstance(declared, Unsupported) else Unsupported(declared.name, problem, "declare Iterator[…] with the type of the items")
         elif origin is abc.Awaitable or origin is abc.Coroutine:
@@ -86,10 +97,26 @@ class Declaration:
         elif not (self._is_wrapped and isinstance(parameter.type, Unsupported)):  # otherwise the decorator must be supplying it
             if declared.kind is not declared.KEYWORD_ONLY:
                 self.positional.append(parameter)
+                self._all_positional.append(parameter)
             if declared.kind is not declared.POSITIONAL_ONLY:
                 self.named[parameter.name] = parameter
         else:
             self.named[parameter.name] = parameter._replace(required=False)
+            if declared.kind is not declared.KEYWORD_ONLY:
+                self._all_positional.append(parameter if self.edition >= 3 else parameter._replace(type=ANY))
+
+    def _filled(self, count: int, named: abc.Container[str]) -> list[Parameter]:
+        """Returns the parameters for a number of positional arguments."""
+        if not self._is_uncertain:
+            return self.positional
+        if self._keeps_positions or count > len(self.positional) and not self.other_positional.name:
+            return self._all_positional
+        is_ambiguous = count > sum(each.required and each.name not in named for each in self.positional)
+        return self._all_positional if is_ambiguous and self.edition >= 3 else self.positional
+
+    def unreadable(self) -> list[Parameter]:
+        """Returns the parameters that parameters() omits, if their annotations cannot be evaluated."""
+        return [each for each in self.named.values() if self._is_wrapped and isinstance(each.type, Unreadable)]
 
     def parameters(self) -> list[Parameter]:
         """Returns the parameters that callers fill."""
@@ -113,6 +140,13 @@ class Declaration:
 
     def _read_shifted(self, values: list[Any], named: dict[str, Any], reading: Reading) -> list[Any]:
         """Reads the arguments for a decorator, which may supply the missing ones before or after them."""
+        if (filled := self._filled(len(values), named)) is not self.positional:
+            try:
+                return self._read(filled, values, reading)
+            except Misfit as misfit:
+                if not self._keeps_positions:
+                    misfit.remedy = f"{misfit.remedy or REMEDY}; if a decorator supplies a parameter, pass the other arguments by name"
+                raise
         missing = sum(each.required and each.name not in named for each in self.positional) - len(values)
         if missing <= 0:
             return self._read(self.positional, values, reading)
@@ -145,11 +179,17 @@ class Declaration:
 
     def check_arguments(self, positional: abc.Sequence[Any], named: abc.Mapping[str, Any]) -> str:
         """Returns why an argument would arrive different, or "". The receiver reports the arguments that do not fit."""
-        parameters = [*self.positional, *[self.other_positional] * (len(positional) - len(self.positional))]
+        filled = self._filled(len(positional), named)
+        parameters = [*filled, *[self.other_positional] * (len(positional) - len(filled))]
+        if self.edition >= 3 and self._is_wrapped and filled is self.positional and sum(each.required and each.name not in named for each in filled) > len(positional):
+            parameters = []  # only the receiver finds out which parameters the decorator supplies
         given = [(each.name, each.type, value) for each, value in zip(parameters, positional)]
         for name, declared, value in given + [(name, self.named.get(name, self.other_named).type, value) for name, value in named.items()]:
             try:
-                declared.check(value)
+                if self.edition >= 3:
+                    declared.verify(value, True)
+                else:
+                    declared.check(value)
             except Changed as changed:
                 return changed.explain("argument " + name, REMEDY)
             except (Misfit, RecursionError):
@@ -158,21 +198,74 @@ class Declaration:
 
     def check_result(self, value: Any) -> None:
         if type(value) not in self.result.exact:
-            _check(self.result, value, "result")
+            _check(self.result, value, "result", self.edition)
 
     def check_item(self, value: Any) -> None:
         if type(value) not in self.item.exact:
-            _check(self.item, value, "item")
+            _check(self.item, value, "item", self.edition)
 
 
-def declaration(function: Any, method: bool = False) -> Declaration:
-    """Returns a function's Declaration. Call it after the function's module has defined all its names."""
-    return _declaration(function, method, len(REGISTERED)) if isinstance(function, abc.Hashable) else Declaration(function, method)
+class _Advising(Declaration):
+    """A declaration of edition 2 that warns where edition 3 would differ."""
+
+    def __init__(self, function: Any, method: bool, edition: int) -> None:
+        super().__init__(function, method, edition)
+        self._name, self._next = f"{getattr(function, '__module__', '')}.{getattr(function, '__qualname__', '')}", Declaration(function, method, 3)
+        parts = [part for each in self._next.parameters() for part in walk(each.type, skip=Model)]
+        self._reads_differently = any(isinstance(part, Constrained) or isinstance(part, Union) and part.has_choice() for part in parts)
+        if self._reads_differently:
+            self._exact = [frozenset()] * len(self._exact)
+
+    def read_arguments(self, positional: list[Any], named: dict[str, Any], reading: Reading = _PLAIN) -> tuple[list[Any], dict[str, Any]]:
+        made = super().read_arguments(positional, named, reading)
+        if self._reads_differently and not reading.loads:
+            try:
+                found = difference(made, self._next.read_arguments(positional, named, DRY), fills=False)
+                if found and type(found.sent) is not type(found.got):
+                    _edition.warn(f"{self._name}: arguments", f"{short(found.sent)} would arrive as {short(found.got)}")
+            except Rejected as rejected:
+                _edition.warn(f"{self._name}: arguments", f"this is refused: {rejected}")
+        return made
+
+    def check_arguments(self, positional: abc.Sequence[Any], named: abc.Mapping[str, Any]) -> str:
+        if not (reason := super().check_arguments(positional, named)) and (later := self._next.check_arguments(positional, named)):
+            _edition.warn(f"{self._name}: arguments", f"this is refused: {later}")
+        return reason
+
+    def check_result(self, value: Any) -> None:
+        super().check_result(value)
+        _warn_if_refused(self._name, self._next.result, value, "result")
+
+    def check_item(self, value: Any) -> None:
+        super().check_item(value)
+        _warn_if_refused(self._name, self._next.item, value, "item")
+
+
+def _warn_if_refused(owner: str, declared: Type, value: Any, place: str) -> None:
+    try:
+        _check(declared, value, place, 3)
+    except Rejected as rejected:
+        _edition.warn(f"{owner}: {place}", f"this is refused: {rejected}")
+
+
+def declaration(function: Any, method: bool = False, edition: int = 0) -> Declaration:
+    """Returns a function's Declaration, by default in this process's edition. Call it after the function's module has
+    defined all its names.
+    """
+    edition = edition or max(_edition.own(), 2)
+    create = _declaration if isinstance(function, abc.Hashable) else _declaration.__wrapped__
+    return create(function, method, edition, edition == 2 and _edition.warns(), len(REGISTERED))
 
 
 @functools.lru_cache(maxsize=1024)
-def _declaration(function: Any, method: bool, _: int) -> Declaration:
-    return Declaration(function, method)
+def _declaration(function: Any, method: bool, edition: int, warns: bool, _: int) -> Declaration:
+    return (_Advising if warns else Declaration)(function, method, edition)
+
+
+def names_of(function: Any) -> abc.Mapping[str, Any]:
+    """Returns the names that a function's annotations can use."""
+    names = getattr(function, "__globals__", None) or getattr(sys.modules.get(getattr(function, "__module__", "")), "__dict__", {})
+    return ChainMap({each.__name__: each for each in getattr(function, "__type_params__", ())}, names)
 
 
 def parse_spelled(text: str | bytes) -> tuple[Any, dict[int, str]]:
@@ -188,6 +281,7 @@ def parse_spelled(text: str | bytes) -> tuple[Any, dict[int, str]]:
 
 
 def _element(declared: Type) -> Type:
+    declared = declared.inner if isinstance(declared, Constrained) else declared
     return declared.item if isinstance(declared, Collection) else ANY
 
 
@@ -198,9 +292,12 @@ def _read_argument(declared: Type, name: str, value: Any, reading: Reading) -> A
         raise misfit.at(name) from None
 
 
-def _check(declared: Type, value: Any, place: str) -> None:
+def _check(declared: Type, value: Any, place: str, edition: int) -> None:
     try:
-        declared.check(value)
+        if edition >= 3:
+            declared.verify(value, False)
+        else:
+            declared.check(value)
     except Misfit as misfit:
         raise Rejected(misfit.explain(place, REMEDY)) from None
     except RecursionError:
@@ -210,11 +307,11 @@ def _check(declared: Type, value: Any, place: str) -> None:
 class State:
     """The types of an actor's public attributes."""
 
-    def __init__(self, cls: type) -> None:
-        self.name = cls.__name__
+    def __init__(self, cls: type, edition: int = 2) -> None:
+        self.name, self._cls, self._edition = cls.__name__, cls, edition
         self.attributes = {
             name: scope.compile(hint, inspect.getattr_static(cls, name, ...))
-            for name, (scope, hint) in Scope({}).attributes(cls).items()
+            for name, (scope, hint) in Scope({}, edition=edition).attributes(cls).items()
             if name[:1] != "_" and special_name(typing.get_origin(resolved := scope.resolve(hint)) or resolved) != "ClassVar"
         }
 
@@ -229,11 +326,23 @@ class State:
                 raise Rejected(message + " (the state is kept)", "bad_value") from None
         return made
 
+    @functools.cached_property
+    def _with_fields(self) -> list[str]:
+        return [name for name, declared in self.attributes.items() if any(isinstance(part, Record) for part in walk(declared))]
+
+    def encoder(self, encode: abc.Callable[..., bytes], stored: dict[str, Any], loaded: dict[str, Any]) -> abc.Callable[..., bytes]:
+        """Returns a function like encode that keeps the stored fields which the loaded values lack."""
+        if self._with_fields and (unknown := UnknownFields(self._with_fields, stored, loaded)).found:
+            return functools.partial(unknown.encode, encode)
+        return encode
+
     def check(self, state: dict[str, Any], durable: bool) -> None:
         """Raises Rejected unless the next method would get each attribute as it is."""
         for name, value in state.items():
             if name in self.attributes:
-                _check(self.attributes[name], value, f"{self.name}.{name}")
+                _check(self.attributes[name], value, f"{self.name}.{name}", self._edition)
+                if self._edition < 3 and _edition.warns():
+                    _warn_if_refused(self._cls.__module__, _state_of(self._cls, 3).attributes[name], value, f"{self.name}.{name}")
             elif type(value) not in SCALARS and (found := _changing(value, durable)):
                 where, kind = found
                 remedy = f'add "{name}: {type(value).__name__}{"[…]" if where else ""}" to the class body'
@@ -242,9 +351,11 @@ class State:
                 raise Rejected(f"{self.name}.{name}{where} holds {kind}, but is not declared; {remedy}")
 
 
-@functools.lru_cache(maxsize=1024)
+_state_of = functools.lru_cache(maxsize=1024)(State)
+
+
 def state_of(cls: type) -> State:
-    return State(cls)
+    return _state_of(cls, max(_edition.own(), 2))
 
 
 def _changing(value: Any, durable: bool) -> tuple[str, str] | None:

@@ -6,11 +6,14 @@ annotations, as `from __future__ import annotations` does.
 
 from __future__ import annotations
 
+import functools
 import inspect
 import sys
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    import ast
+    from types import CodeType
     from typing import Any, Callable
 
 
@@ -40,3 +43,19 @@ def annotations_of(cls: type) -> dict[str, Any]:
             return get_annotations(cls, format=Format.STRING)
     found = vars(cls).get("__annotations__")
     return found if isinstance(found, dict) else {}
+
+
+@functools.lru_cache(maxsize=1024)
+def definition_of(code: CodeType | None) -> ast.FunctionDef | ast.AsyncFunctionDef | None:
+    """Returns the syntax tree of a function, with the line numbers of its file, or None if it has no source code."""
+    import ast  # slow to import
+
+    if code is None:
+        return None
+    try:
+        lines, first = inspect.getsourcelines(code)
+        is_nested = lines[0][:1].isspace()
+        tree = ast.increment_lineno(ast.parse("if 1:\n" * is_nested + "".join(lines)), first - 1 - is_nested)
+    except Exception:  # the file may have changed
+        return None
+    return next((node for node in ast.walk(tree) if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)) and node.name == code.co_name), None)

@@ -2,26 +2,47 @@
 
 from __future__ import annotations
 
+import inspect
+import json
+import math
 import re
+from collections.abc import Sequence
 from typing import Any
 
 from ._binary import Content, Data, Reference
-from ._containers import Collection, Mapping, NamedItems, Record, Tuple
+from ._constraints import Constrained, settings
+from ._containers import Collection, Mapping, Tuple
 from ._declarations import ROUTES, Declaration
-from ._models import Model
+from ._fields import keys_of, struct_tag
+from ._models import Adapted, Model
+from ._records import NamedItems, Record
 from ._tags import BLOB, DIRECTORY
-from ._types import NONE, Choice, Parsed, Primitive, Recursion, Registered, Type, Union
+from ._types import NONE, Choice, Parsed, Primitive, Recursion, Registered, Type
+from ._unions import Union
 from ._writer import compact, not_json
 
 _PRIMITIVES = {NONE: "null", bool: "boolean", int: "integer", float: "number", str: "string"}
 _MAX_DEFINITIONS = 200  # a generic class can expand without end
+_MAX_DETAILED = 12 << 10  # bytes; the node adds to a schema, and drops all its classes above 16 KiB
+_NUMBERS = {"gt": "exclusiveMinimum", "ge": "minimum", "lt": "exclusiveMaximum", "le": "maximum", "multiple_of": "multipleOf"}
+_KEYWORDS = {  # for each JSON type, the keywords for the names of constraints
+    "integer": _NUMBERS,
+    "number": _NUMBERS,
+    "string": {"min_length": "minLength", "max_length": "maxLength", "pattern": "pattern"},
+    "array": {"min_length": "minItems", "max_length": "maxItems"},
+    "object": {"min_length": "minProperties", "max_length": "maxProperties"},
+}
 
 
 def schema_of(declaration: Declaration) -> dict[str, Any]:
     """Returns the schemas of the named arguments as "properties", and those of the result and the items as
-    "x-returns" and "x-yields". The node adds the rest, such as defaults and descriptions.
+    "x-returns" and "x-yields". The node adds the rest, such as defaults and the descriptions in the docstring.
     """
-    schemas = _Schemas()
+    detailed = _schema(declaration, _Schemas(detailed=True))
+    return detailed if len(json.dumps(detailed, separators=(",", ":"))) <= _MAX_DETAILED else _schema(declaration, _Schemas(detailed=False))
+
+
+def _schema(declaration: Declaration, schemas: _Schemas) -> dict[str, Any]:
     others = (declaration.other_positional, declaration.other_named)
     made = {
         "properties": {each.name: schemas.of(each.type) for each in declaration.parameters() if each not in others and each.name not in ROUTES},
@@ -33,12 +54,17 @@ def schema_of(declaration: Declaration) -> dict[str, Any]:
 
 
 class _Schemas:
-    def __init__(self) -> None:
+    def __init__(self, detailed: bool) -> None:
+        self._detailed = detailed  # with descriptions and bounds
         self.definitions: dict[str, Any] = {}
         self._names: dict[Type, str] = {}
 
     def of(self, declared: Type, in_model: bool = False) -> dict[str, Any]:
         """Returns a type's schema. The empty schema allows any value."""
+        if isinstance(declared, Constrained):
+            return self._with_details(self.of(declared.inner, in_model), declared.metadata)
+        if isinstance(declared, Adapted):
+            return _adapted(declared)
         if isinstance(declared, Primitive):
             return {"type": _PRIMITIVES[declared.cls]}
         if isinstance(declared, Parsed):
@@ -67,6 +93,12 @@ class _Schemas:
             return {"anyOf": [blob, {"type": "array" if isinstance(declared, Data) else "string"}]}
         return blob if isinstance(declared, (Content, Reference)) else {}
 
+    def _with_details(self, schema: dict[str, Any], metadata: Sequence[Any]) -> dict[str, Any]:
+        if not self._detailed:
+            return schema
+        texts = [item for item in metadata if type(item) is str] + [text for _, text in settings(metadata, ("documentation", "description"))]
+        return {**_bounded(schema, metadata), **({"description": str(texts[-1])} if texts else {})}
+
     @staticmethod
     def _tuple(items: list[Any], required: int) -> dict[str, Any]:
         return {"type": "array", **({"prefixItems": items} if items else {}), "minItems": required, "maxItems": len(items)}
@@ -83,14 +115,33 @@ class _Schemas:
         return {"$ref": "#/$defs/" + self._names[declared]}
 
     def _record(self, declared: Record, in_model: bool) -> dict[str, Any]:
-        keys = declared.keys if isinstance(declared, Model) else {}
-        fields = {keys.get(name, name): self.of(field.type, in_model or isinstance(declared, Model)) for name, field in declared.fields.items()}
+        keys = declared.keys if isinstance(declared, Model) else keys_of(declared.cls) or {}
+        fields = {keys.get(name, name): self._with_details(self.of(field.type, in_model or isinstance(declared, Model)), field.metadata) for name, field in declared.fields.items()}
         required = [keys.get(name, name) for name, field in declared.fields.items() if field.required]
         if isinstance(declared, NamedItems):
             return self._tuple(list(fields.values()), len(required))
         if getattr(declared.cls, "__pydantic_root_model__", False):
             return fields["root"]
-        return {"type": "object", "properties": fields, **({"required": required} if required else {})}
+        fields.update({key: {"enum": [tag]} for key, tag in struct_tag(declared.cls).items()})
+        doc = vars(declared.cls).get("__doc__")
+        is_written = isinstance(doc, str) and doc and not doc.startswith(declared.cls.__name__ + "(")  # a data class generates one
+        return self._with_details({"type": "object", "properties": fields, **({"required": required} if required else {})}, [inspect.cleandoc(str(doc))] if is_written else [])
+
+
+def _bounded(schema: dict[str, Any], metadata: Sequence[Any]) -> dict[str, Any]:
+    if "anyOf" in schema:
+        return {**schema, "anyOf": [_bounded(member, metadata) for member in schema["anyOf"]]}
+    keywords = {} if "required" in schema else _KEYWORDS.get(str(schema.get("type")), {})  # the length of bytes is not that of their handle
+    limits = {keywords[name]: getattr(limit, "pattern", limit) for name, limit in settings(metadata, keywords)}
+    return {**schema, **{keyword: limit for keyword, limit in limits.items() if type(limit) in (str, int) or type(limit) is float and math.isfinite(limit)}}
+
+
+def _adapted(declared: Adapted) -> dict[str, Any]:
+    try:
+        schema: dict[str, Any] = declared.adapter.json_schema()
+    except Exception:  # a class need not have a schema
+        return {}
+    return {} if "$defs" in schema else schema
 
 
 def _choices(declared: Choice) -> dict[str, Any]:

@@ -1,7 +1,8 @@
 """Compiled annotations: their interface, and those that are neither containers nor blobs.
 
 A Type reads decoded JSON, in which tags have become floats, references or the values that they hold. It never changes
-its input, because a union tries several types. See _durable._scope for the rules on imports.
+its input, because a union tries several types. A sender calls check() in edition 2, and verify() in edition 3.
+See _durable._scope for the rules on imports.
 """
 
 from __future__ import annotations
@@ -13,8 +14,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, datetime, time, timedelta
 from typing import Any, Callable
 
-from ._tags import STORED, is_blob, is_data
-from ._writer import SCALARS, Writer, compact, is_model, quoted, short
+from ._differences import difference, is_validated_default
+from ._fields import fields_of, is_struct
+from ._tags import STORED, blob, is_blob, is_data
+from ._writer import SCALARS, Writer, compact, has_only_json_types, is_model, quoted, short
 
 NONE = type(None)
 _MAX_PARTS = 10_000  # a generic class can expand without end
@@ -88,6 +91,25 @@ def preview(value: Any) -> Any:
         raise Misfit(str(error)) from None
 
 
+class _Portable(_Preview):
+    def tag(self, value: Any) -> Any:
+        if isinstance(value, (bytes, bytearray)):
+            return bytes(value)
+        if is_data(value) and type(value).__name__ not in ("ndarray", "memmap", "DataFrame", "Series"):
+            raise ValueError(f"it would lose its class {type(value).__name__}")
+        return value if is_blob(value) else blob(value)
+
+
+def portable(value: Any, sparse: bool = False) -> Any:
+    """Returns a value as JSON types and blobs, which every edition writes alike. sparse omits the unset fields of models."""
+    writer = _Portable(3)
+    writer.omits_unset = (lambda: True) if sparse else None
+    try:
+        return writer.convert(value)
+    except (TypeError, ValueError) as error:
+        raise Misfit(str(error)) from None
+
+
 class Type:
     """A compiled annotation."""
 
@@ -113,6 +135,36 @@ class Type:
         except Misfit as misfit:
             raise misfit if misfit.where or misfit.remedy or type(value) in SCALARS else self.misfit(value) from None
         return False
+
+    def verify(self, value: Any, sparse: bool) -> None:
+        """Raises Misfit unless a value would arrive as it is. Plain JSON may also fill a type. portable() describes sparse.
+
+        It reads the value back. Subclasses only add shortcuts for the values that cannot change.
+        """
+        if type(value) in self.exact:
+            return
+        try:
+            arriving = self.read(portable(value, sparse), DRY)
+        except Misfit as misfit:
+            raise misfit if misfit.where or misfit.remedy or type(value) in SCALARS or self.owns(value) else self.misfit(value) from None
+        found = difference(value, arriving, fills=False)
+        if found and not self.has_instance(value):
+            found = difference(value, arriving, fills=True)
+        if found:
+            sent, got = type(found.sent).__name__, type(found.got).__name__
+            if sent == got:
+                raise Changed(f"{short(found.sent)} would arrive as {short(found.got)}", "declare a type that keeps the value in JSON, or register its class").at(found.where)
+            raise Changed(f"{short(found.sent)} is {article(sent)} {sent}, but would arrive as {article(got)} {got}", self.remedy_for(sent, got)).at(found.where)
+
+    def remedy_for(self, sent: str, got: str) -> str:
+        return f"declare {sent}, or convert the value to {got}"
+
+    def has_instance(self, value: Any) -> bool:
+        """Reports whether a value and all its parts have their declared types, so that nothing may be converted."""
+        try:
+            return self.check(value)
+        except Misfit as misfit:
+            return isinstance(misfit, Changed)
 
     def owns(self, value: Any) -> bool:
         return isinstance(value, self.classes)
@@ -169,9 +221,12 @@ def same(sent: Any, got: Any) -> bool:
     if isinstance(sent, (list, tuple, deque)):
         return len(sent) == len(got) and all(map(same, sent, got))
     if is_model(sent):
-        return same(dict(sent), dict(got))
+        arriving = fields_of(got) or {}
+        return all(name in arriving and (same(inner, arriving[name]) or is_validated_default(sent, name, arriving[name])) for name, inner in (fields_of(sent) or {}).items())
     if hasattr(sent, "__dataclass_fields__"):
         return all(same(getattr(sent, name, None), getattr(got, name, None)) for name in sent.__dataclass_fields__)
+    if is_struct(type(sent)):
+        return same(fields_of(sent), fields_of(got))
     if isinstance(sent, (datetime, time)):  # a zone's name is lost
         return bool(sent.isoformat() == got.isoformat())
     if is_blob(sent) or is_data(sent):
@@ -200,8 +255,16 @@ class Anything(Type):
     def check(self, value: Any) -> bool:
         return True
 
+    def verify(self, value: Any, sparse: bool) -> None:
+        if self is not ANY and not has_only_json_types([value], (list,)):
+            super().verify(value, sparse)
+
+    def owns(self, value: Any) -> bool:
+        return self is not ANY
+
 
 ANY = Anything()
+JSON = Anything()  # the annotation Any in edition 3, for which a sender refuses the values that JSON would change
 
 
 class Unsupported(Type):
@@ -215,6 +278,16 @@ class Unsupported(Type):
 
     def check(self, value: Any) -> bool:
         raise Misfit(self.problem, self.remedy)
+
+    def verify(self, value: Any, sparse: bool) -> None:
+        raise Misfit(self.problem, self.remedy)
+
+
+class Unreadable(Unsupported):
+    """An annotation that cannot be evaluated."""
+
+    def __init__(self, text: str, error: Exception) -> None:
+        super().__init__(text, f"the annotation {text} cannot be resolved ({error})", "import its names at run time, at the top level of the module")
 
 
 class Primitive(Type):
@@ -262,6 +335,10 @@ class Parsed(Type):
             return self._parse(given)
         except (ValueError, ArithmeticError, LookupError, OSError):
             raise self.misfit(value) from None
+
+    def verify(self, value: Any, sparse: bool) -> None:
+        if type(value) is not self.classes[0] or isinstance(value, timedelta) and abs(value.days) > 10_000:
+            super().verify(value, sparse)
 
     def check_own(self, value: Any) -> bool:
         if type(value) is self.classes[0] and not (isinstance(value, timedelta) and abs(value.days) > 10_000):  # a float has 16 digits
@@ -349,64 +426,6 @@ class Registered(Type):
         return (self.inner,)
 
 
-class Union(Type):
-    def __init__(self, members: Sequence[Type]) -> None:
-        self.members: list[Type] = [each for member in members for each in (member.members if isinstance(member, Union) else [member])]
-        self.name = " | ".join(member.name for member in self.members)
-        self.exact = frozenset().union(*(member.exact for member in self.members))
-        self.plain = all(member.plain for member in self.members)
-        others = [member for member in self.members if member.exact != {NONE}]
-        self._only = others[0] if len(others) == 1 else None
-
-    def read(self, value: Any, reading: Reading) -> Any:
-        if type(value) in self.exact:
-            return value
-        return self._only.read(value, reading) if self._only else self._choose(value, reading)[1]
-
-    def _choose(self, value: Any, reading: Reading) -> tuple[Type, Any]:
-        misfits = []
-        is_integer = type(value) is int  # JSON has one type for all numbers
-        for member in sorted(self.members, key=lambda member: 0 if member.matches(value) else 1 if is_integer and float in member.exact else 2):
-            try:
-                return member, member.read(value, reading)
-            except Misfit as misfit:
-                misfits.append(misfit)
-        raise self._nearest(value, misfits)
-
-    def _nearest(self, value: Any, misfits: list[Misfit]) -> Misfit:
-        """Returns the misfit of the member that came closest to accepting a value."""
-        nearest = max(misfits, key=lambda misfit: (isinstance(misfit, Changed), len(misfit.where), bool(misfit.remedy)))
-        return nearest if nearest.where or nearest.remedy else self.misfit(value)
-
-    def owns(self, value: Any) -> bool:
-        return self._only is not None or any(member.owns(value) for member in self.members)
-
-    def check_own(self, value: Any) -> bool:
-        if self._only:
-            return self._only.check(value)
-        owners, misfits, fits = [], [], False
-        for member in self.members:
-            try:
-                if member.owns(value):
-                    owners += [member] if member.check(value) else []
-                    fits = True
-            except Misfit as misfit:
-                misfits.append(misfit)
-        if not fits:
-            raise self._nearest(value, misfits)
-        sent = preview(value)
-        chosen, arriving = self._choose(sent, DRY)
-        if owners and chosen not in owners and not same(owners[0].read(sent, DRY), arriving):
-            raise self.changed(value, arriving, f"declare only one of {owners[0].name} and {chosen.name}, or put them in data classes with different fields")
-        return bool(owners)
-
-    def matches(self, value: Any) -> bool:
-        return any(member.matches(value) for member in self.members)
-
-    def parts(self) -> Iterable[Type]:
-        return self.members
-
-
 class Recursion(Type):
     """A use of an alias inside its own definition."""
 
@@ -419,6 +438,9 @@ class Recursion(Type):
 
     def check(self, value: Any) -> bool:
         return self.target.check(value)
+
+    def verify(self, value: Any, sparse: bool) -> None:
+        self.target.verify(value, sparse)
 
     def owns(self, value: Any) -> bool:
         return type(value) in self.target.exact or self.target.owns(value)

@@ -13,6 +13,8 @@ import json
 import os
 import sys
 
+from ._fields import adapter_of, has_adapter, is_struct, struct_members, unset_fields
+from ._fields import is_model as is_model
 from ._registry import JSON_TYPES, REGISTERED, registration
 from ._tags import float_tag, is_a, is_blob, is_data
 
@@ -51,6 +53,7 @@ class Writer:
 
     returns = False  # the value comes from a worker's function
     binary = False  # edition 1 sends arrays and tables as blobs too
+    omits_unset: Callable[[], bool] | None = None  # is called if a pydantic model has unset fields
     _direct = False  # json's own encoder is running, and may yet be abandoned
     _fallback: Callable[[Any], Any] | None = None  # converts the types that only pydantic knows
 
@@ -73,7 +76,7 @@ class Writer:
         try:
             if self.returns and self._edition == 1:
                 text = compact(value, not_json)
-                if _has_only_json_types(value):
+                if has_only_json_types(value):
                     return text
             elif not (REGISTERED and any(issubclass(cls, JSON_TYPES) for cls in REGISTERED)):  # json would write those itself
                 self._direct = True
@@ -211,11 +214,17 @@ class Writer:
             return str(value).strip("()")
         if is_a(value, "zoneinfo.ZoneInfo") and value.key and self._is_second():
             return value.key
+        if is_a(value, "ipaddress._IPAddressBase") and self._is_second():
+            return str(value)
+        if is_struct(type(value)) and self._is_second():
+            return struct_members(value)
         if self._fallback is not None and self._edition in (2, 3):
             try:
                 return self._fallback(value)
             except ValueError:
                 pass
+        if has_adapter(type(value)) and not hasattr(value, "get_secret_value") and self._is_second():  # a secret would become asterisks
+            return adapter_of(value.__class__).dump_python(value, mode="json")
         self._unknown(value)
 
     def _unknown(self, value: Any) -> NoReturn:
@@ -231,8 +240,9 @@ class Writer:
         if self._is_old_worker():
             return value.model_dump(mode="json")
         dumped, failure = None, None
+        omitted = self._omitted(value)
         try:
-            dumped = value.model_dump(mode="json", by_alias=True)
+            dumped = value.model_dump(mode="json", by_alias=True, **({"exclude": omitted} if omitted else {}))
         except ValueError as error:
             failure = error
         own: set[str] = set()
@@ -240,17 +250,22 @@ class Writer:
             members = value.model_dump(by_alias=False, warnings=False) if failure or self._edition in (2, 3) else vars(value)
             is_root = getattr(value, "__pydantic_root_model__", False)
             members = {"root": value.root} if is_root else members if isinstance(members, dict) else {}
-            own = {name for name, member in members.items() if self._writes_itself(member, failure is not None) and hasattr(value, name)}
+            own = {
+                name for name, member in members.items() if self._writes_itself(member, failure is not None) and hasattr(value, name) and (is_root or omitted.get(name) is not True)
+            }
             if own and self._is_second():
                 if is_root:
                     return value.root
                 fields = type(value).model_fields
                 aliases = {name: name in fields and fields[name].serialization_alias or name for name in members if name in own}
-                others = dumped or value.model_dump(mode="json", by_alias=True, exclude=own)
+                others = dumped or value.model_dump(mode="json", by_alias=True, exclude={**omitted, **dict.fromkeys(own, True)})
                 return {**others, **{alias: getattr(value, name) for name, alias in aliases.items()}}
         if failure is not None:
             raise failure
         return dumped
+
+    def _omitted(self, model: Any) -> dict[Any, Any]:
+        return unset if self.omits_unset is not None and (unset := unset_fields(model)) and self.omits_unset() else {}
 
     def _writes_itself(self, value: Any, failed: bool) -> bool:
         """Reports whether pydantic would reject or change a field's value, or write it in no particular order."""
@@ -264,7 +279,7 @@ class Writer:
             value = list((value if isinstance(value, dict) else vars(value)).values())
         if isinstance(value, (list, tuple)) or is_a(value, "collections.deque"):
             return any(self._writes_itself(inner, failed) for inner in value)
-        return failed and (is_blob(value) or type(value).__module__.partition(".")[0] in ("numpy", "pandas"))
+        return failed and (is_blob(value) or is_struct(type(value)) or type(value).__module__.partition(".")[0] in ("numpy", "pandas"))
 
     def _data(self, value: Any) -> Any:
         """Converts numpy and pandas scalars, arrays, columns and tables. A table becomes a list of rows."""
@@ -291,26 +306,26 @@ class Writer:
         return made
 
 
-def is_model(value: Any) -> bool:
-    return is_a(value, "pydantic.main.BaseModel")
-
-
 def _cells(column: Any) -> list[Any]:
     """Returns a column's values, with None for pandas' NaN."""
     return [None if isinstance(cell, float) and cell != cell else cell for cell in column.tolist()]
 
 
-def _has_only_json_types(value: Any) -> bool:
+def has_only_json_types(value: Any, arrays: tuple[type, ...] = (list, tuple)) -> bool:
     """Reports whether a value has only plain JSON types. json also accepts non-string keys and numeric enums."""
-    todo = [value]
+    todo, seen = [value], set()
     for value in todo:  # the list grows during the loop
         kind = type(value)
+        if len(todo) > 10_000:  # it may contain itself
+            if id(value) in seen:
+                continue
+            seen.add(id(value))
         if kind is dict:
             for key in value:
                 if type(key) is not str:
                     return False
             value = value.values()
-        elif kind is not list and kind is not tuple:
+        elif kind not in arrays:
             return False
         for inner in value:
             if type(inner) not in SCALARS:

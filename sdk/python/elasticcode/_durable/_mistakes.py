@@ -1,0 +1,89 @@
+"""Finds the decorators in a module that have no effect, and its direct calls of tasks. Edition 3 refuses both.
+
+It tests only the types of a module's values, because they may be lazy proxies. See _scope for the rules on imports.
+"""
+
+from __future__ import annotations
+
+from types import FunctionType
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from types import ModuleType
+    from typing import Any
+
+_MARKS = {"__durable__": "@durable", "__webhook__": "@webhook", "__task__": "@task", "__readonly__": "@readonly"}
+
+
+def mistakes(module: ModuleType, kind: str = "") -> Iterator[str]:
+    """Yields a message for each mistake. kind is "app" or "module", if it is known how the module is deployed."""
+    for attribute, value in list(vars(module).items()):
+        name = f"{module.__name__}.{attribute}"
+        if issubclass(type(value), type):
+            if value.__module__ == module.__name__:
+                yield from _in_class(name, value)
+        elif type(value) is FunctionType and _decorator(value):
+            if value.__module__ != module.__name__:
+                continue
+            if "__readonly__" in vars(value):
+                yield _ignored("@readonly", name, "it is not an actor's method; remove the decorator")
+            elif kind == "module" and attribute == value.__name__ and attribute[0] == "_":
+                yield _ignored(_decorator(value), name, "a module's private functions get no sockets; rename the function")
+            yield from _direct_calls(value)
+        elif kind == "app" and (hidden := _hidden(value, module, attribute)):
+            yield _ignored(hidden, name, "another decorator hides it; move it to the top, above a decorator that returns a function and uses functools.wraps")
+
+
+def _ignored(decorator: str, name: str, why: str) -> str:
+    return f"{decorator} has no effect on {name}, because {why}"
+
+
+def _decorator(function: Any) -> str:
+    return next((decorator for mark, decorator in _MARKS.items() if mark in vars(function)), "") if type(function) is FunctionType else ""
+
+
+def _direct_calls(function: Any) -> Iterator[str]:
+    if "__durable__" in vars(function):
+        from ._direct_calls import find  # slow to import
+
+        yield from filter(None, [find(function)])
+
+
+def _in_class(name: str, cls: type) -> Iterator[str]:
+    if "__misplaced_task__" in vars(cls):
+        yield _ignored("@task", name, "it is a class; use @actor, or decorate a function")
+    for attribute, member in list(vars(cls).items()):
+        place, is_static = f"{name}.{attribute}", type(member) in (staticmethod, classmethod)
+        function = member.__func__ if is_static else member.fget if type(member) is property else member
+        if issubclass(type(member), type) and "__actor_name__" in vars(member) and member.__qualname__.startswith(cls.__qualname__ + "."):
+            yield _ignored("@actor", place, "it is inside another class; move it to the top level of the module")
+        decorator = _decorator(function) or ("@task" if is_static and "__task__" in vars(member) else "")
+        if not decorator or not function.__qualname__.startswith(cls.__qualname__ + "."):  # it only refers to a task
+            continue
+        if not _has_actor(cls):
+            yield _ignored(decorator, place, "its class is not an @actor; move the function to the top level of the module")
+        elif function is not member or attribute[0] == "_":
+            yield _ignored(decorator, place, "only an actor's public instance methods get sockets; remove the decorator")
+        else:
+            yield from _direct_calls(function)
+
+
+def _has_actor(cls: type) -> bool:
+    return "__actor_name__" in vars(cls) or any(map(_has_actor, type.__subclasses__(cls)))
+
+
+def _hidden(value: Any, module: ModuleType, name: str) -> str:
+    """Returns the decorator of the function that a wrapper has replaced under its name, or ""."""
+    if any("__getattr__" in vars(base) for base in type(value).__mro__):  # a proxy
+        return ""
+    try:
+        inner = (
+            [cell.cell_contents for cell in value.__closure__ or ()] if type(value) is FunctionType else callable(value) and [*object.__getattribute__(value, "__dict__").values()]
+        )
+    except Exception:  # an empty cell, or an object without attributes
+        return ""
+    for each in inner or ():
+        if (decorator := _decorator(each)) and (each.__module__, each.__qualname__) == (module.__name__, name):
+            return "" if any(each is other for other in vars(module).values()) else decorator
+    return ""
