@@ -12,7 +12,7 @@ const (
 	// These mount small disks, or check what a node does differently as root.
 	asRoot = `FullDisk|DiskWithoutAByte|MostDisksHaveRoom|BehindAFirewall|RunsOnAWorkerNode`
 
-	slowPython      = `^test_(fidelity|reproduce|marker)$`
+	slowPython      = `^test_(fidelity|reproduce|marker|value_comparison)$`
 	frameworkPython = `^test_(frameworks|anyio)$`
 )
 

@@ -13,6 +13,7 @@ import functools
 import json
 import sys
 from collections.abc import Iterable, Mapping
+from datetime import timedelta
 from typing import Any
 
 from ._values._time import seconds
@@ -62,7 +63,7 @@ class Retry(FlowError):
     This uses up one of the call's retries. If no retries are left, the call fails with this error.
     """
 
-    def __init__(self, message: str = "the function requested a retry", *, after: float | str) -> None:
+    def __init__(self, message: str = "the function requested a retry", *, after: float | str | timedelta) -> None:
         super().__init__(message)
         self.milliseconds = max(1, round(seconds(after) * 1000))
 

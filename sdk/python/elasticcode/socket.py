@@ -386,8 +386,9 @@ class Socket(Sockets, Generic[P, R]):
     def step(self, *a: Any, **k: Any) -> Tree[Any]:
         """Returns a workflow step that calls the function with the step's input, followed by these arguments."""
         self._refuse_as_part()
-        self._check((), k)  # the positions depend on whether the step gets an input
-        return Tree(with_expressions(self._step(a, k)), self._enqueue_timeout)
+        fields = with_expressions(self._step(a, k))
+        self._check((), fields.get("named", {}))  # the positions depend on whether the step gets an input
+        return Tree(fields, self._enqueue_timeout)
 
     def _refuse_as_part(self) -> None:
         self._refuse_transaction()
@@ -479,8 +480,9 @@ class MethodSocket(Socket):  # type: ignore[type-arg]
 
     def step_without_input(self, *a: Any, **k: Any) -> Tree[Any]:
         self._refuse_as_part()
-        self._check((self._actor_id, *a), k)
-        return Tree({**with_expressions(self._step((self._actor_id, *a), k)), "input": False})
+        fields = with_expressions(self._step((self._actor_id, *a), k))
+        self._check(fields["args"], fields.get("named", {}))
+        return Tree({**fields, "input": False})
 
     def step(self, *a: Any, **k: Any) -> Tree[Any]:
         raise Refused(

@@ -294,7 +294,7 @@ class Wait(Tree[Any]):
         _answers.check_event(name)
         if "or_else" in fields or fields.get("gives", "answer") != "answer":
             raise Refused("the arguments or_else= and gives= cannot be used with `await event(…)`; remove them, and catch TimeLimit to handle a timeout")
-        details = {key: fields[key] for key in ("question", "replies") if key in fields}
+        details: dict[str, Any] = {key: fields[key] for key in ("question", "replies") if key in fields}
         seconds = None if timeout is None else _time.seconds(timeout)
         answer = yield from (execution.event(name, seconds, line, **details) if self._declared is None else receive(execution, self._declared, seconds, line, details))
         if answer is None:

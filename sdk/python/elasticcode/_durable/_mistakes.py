@@ -55,7 +55,7 @@ def _in_class(name: str, cls: type) -> Iterator[str]:
         yield _ignored("@task", name, "it is a class; use @actor, or decorate a function")
     for attribute, member in list(vars(cls).items()):
         place, is_static = f"{name}.{attribute}", type(member) in (staticmethod, classmethod)
-        function = member.__func__ if is_static else member.fget if type(member) is property else member
+        function: Any = member.__func__ if is_static else member.fget if type(member) is property else member
         if issubclass(type(member), type) and "__actor_name__" in vars(member) and member.__qualname__.startswith(cls.__qualname__ + "."):
             yield _ignored("@actor", place, "it is inside another class; move it to the top level of the module")
         decorator = _decorator(function) or ("@task" if is_static and "__task__" in vars(member) else "")

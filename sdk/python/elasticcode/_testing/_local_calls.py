@@ -515,7 +515,7 @@ class Scheduler:
                 self._deliver(call, call.answers[name].popleft())
             elif name in self.events:
                 call.answered += 1
-                self._deliver(call, {"kind": "event", "event": name, "order": call.answered, **answer_of(self.events[name])})
+                self._deliver(call, {"kind": "event", "event": name, "order": call.answered, "repeats": True, **answer_of(self.events[name])})
             else:
                 continue
             call.awaits.remove(wait)

@@ -22,10 +22,11 @@ from ._introspection import annotations_of
 from ._models import Adapted, Model
 from ._records import DataClass, Field, NamedItems, OrderedItems, Record, Struct, TypedItems
 from ._registry import REGISTERED
-from ._types import ANY, JSON, NONE, Choice, Misfit, Parsed, Primitive, Recursion, Registered, Type, Unreadable, Unsupported, parse_time
+from ._types import ANY, JSON, NONE, Choice, ExactFloat, Misfit, Parsed, Primitive, Recursion, Registered, Type, Unreadable, Unsupported, parse_time
 from ._unions import ExactUnion, Union
 
 _PRIMITIVES = {cls: Primitive(cls) for cls in (NONE, bool, int, float, str)}
+_EXACT_FLOAT = ExactFloat(float)
 _COLLECTIONS: dict[Any, type] = {
     **{cls: cls for cls in (list, set, frozenset, collections.deque)},
     **dict.fromkeys((abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable), list),
@@ -136,6 +137,8 @@ class Scope:
         if cls in REGISTERED:
             as_type, encode, decode = REGISTERED[cls]
             return self._alias(cls, cls.__name__, lambda: Registered(cls, self.of(cls).compile(as_type), encode, decode), self._records)
+        if cls is float and self._edition >= 3:
+            return _EXACT_FLOAT
         if kind := data_kind(cls):
             return _array(typing.get_args(arguments[1]) if len(arguments) == 2 else ()) if kind == "numpy.ndarray" else Data(cls, kind)
         if cls is tuple and hint not in (tuple, typing.Tuple) and ... not in arguments:  # noqa: UP006

@@ -44,7 +44,7 @@ def _verify_each(types: Iterable[Type], values: Iterable[Any], sparse: bool) -> 
 class Collection(Type):
     """Any number of items of one type."""
 
-    def __init__(self, name: str, cls: type, item: Type) -> None:
+    def __init__(self, name: str, cls: Any, item: Type) -> None:
         self.name, self.cls, self.item = name, cls, item
         self.classes, self.plain = (cls,), cls is list and item.plain
 
@@ -120,7 +120,7 @@ class Tuple(Type):
 
 
 class Mapping(Type):
-    def __init__(self, name: str, cls: type, key: Type, item: Type) -> None:
+    def __init__(self, name: str, cls: Any, key: Type, item: Type) -> None:
         self.name, self.cls, self.key, self.item = name, cls, key, item
         self._text_keys = str in key.exact
         self.classes, self.plain = (dict,), cls is dict and self._text_keys and item.plain

@@ -107,7 +107,7 @@ def portable(value: Any, sparse: bool = False) -> Any:
     try:
         return writer.convert(value)
     except (TypeError, ValueError) as error:
-        raise Misfit(str(error)) from None
+        raise Changed(str(error)) from None
 
 
 class Type:
@@ -143,18 +143,19 @@ class Type:
         """
         if type(value) in self.exact:
             return
+        sent = portable(value, sparse)
         try:
-            arriving = self.read(portable(value, sparse), DRY)
+            arriving = self.read(sent, DRY)
         except Misfit as misfit:
             raise misfit if misfit.where or misfit.remedy or type(value) in SCALARS or self.owns(value) else self.misfit(value) from None
         found = difference(value, arriving, fills=False)
         if found and not self.has_instance(value):
             found = difference(value, arriving, fills=True)
         if found:
-            sent, got = type(found.sent).__name__, type(found.got).__name__
-            if sent == got:
+            before, after = type(found.sent).__name__, type(found.got).__name__
+            if before == after:
                 raise Changed(f"{short(found.sent)} would arrive as {short(found.got)}", "declare a type that keeps the value in JSON, or register its class").at(found.where)
-            raise Changed(f"{short(found.sent)} is {article(sent)} {sent}, but would arrive as {article(got)} {got}", self.remedy_for(sent, got)).at(found.where)
+            raise Changed(f"{short(found.sent)} is {article(before)} {before}, but would arrive as {article(after)} {after}", self.remedy_for(before, after)).at(found.where)
 
     def remedy_for(self, sent: str, got: str) -> str:
         return f"declare {sent}, or convert the value to {got}"
@@ -312,6 +313,19 @@ class Primitive(Type):
 
     def matches(self, value: Any) -> bool:
         return type(value) is self.cls
+
+
+class ExactFloat(Primitive):
+    """float in edition 3, which does not round an integer."""
+
+    def read(self, value: Any, reading: Reading) -> Any:
+        made = super().read(value, reading)
+        if type(value) is int and made != value:
+            from decimal import Decimal  # slow to import
+
+            if Decimal(repr(made)) != value:  # JavaScript writes a large float as its shortest digits, followed by zeros
+                raise Misfit(f"expected float, but {shown(value)} would be rounded", "declare int | float, or convert the value to float")
+        return made
 
 
 class Parsed(Type):

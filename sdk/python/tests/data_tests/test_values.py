@@ -1,4 +1,4 @@
-"""Both editions with numpy, pandas and pydantic. `make data` installs the packages and runs this file."""
+"""All editions with numpy, pandas, pydantic, attrs and msgspec. `make data` installs the packages and runs this file."""
 
 import sys
 import unittest
@@ -14,7 +14,7 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[n]) for n in (0, 1, 2)]
 
 import edition1_samples  # noqa: E402
 import test_edition1  # noqa: E402
-import test_round_trips  # noqa: E402
+import test_value_comparison  # noqa: E402
 from declared_data import Aliased, Binary, Page  # noqa: E402
 
 from elasticcode import File, Refused, decode, task  # noqa: E402
@@ -28,12 +28,12 @@ class Recorded(test_edition1.Recorded):
     blobs_in_edition2 = ("numpy arrays", "Series", "DataFrame")
 
 
-class Locally(test_round_trips.Locally):
-    samples, seeds = SAMPLES, 20
+class Locally(test_value_comparison.Locally):
+    samples = SAMPLES
 
 
-class OnANode(test_round_trips.OnANode):
-    samples, seeds = SAMPLES, 5
+class OnANode(test_value_comparison.OnANode):
+    samples = SAMPLES
     preamble = f"import site; site.addsitedir({str(Path(np.__file__).parents[1])!r})"  # the workers use the same packages
 
 
