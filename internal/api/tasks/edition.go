@@ -14,5 +14,5 @@ func (t *Service) GetEdition(ctx context.Context, request *connect.Request[messa
 	if err != nil {
 		return nil, err
 	}
-	return connect.NewResponse(&messages.GetEditionResponse{Edition: min(socket.Edition(), 2), Tables: socket.Tables}), nil
+	return connect.NewResponse(&messages.GetEditionResponse{Edition: min(socket.Edition(), 2), ProjectEdition: socket.Edition(), Tables: socket.Tables}), nil
 }

@@ -75,7 +75,7 @@ def types(function: Callable[..., Any], method: bool = False) -> Declaration:
     return declaration(function if _edition.own() >= 2 else _undeclared, method)
 
 
-def _undeclared(*args: Any, **named: Any) -> Any: ...
+def _undeclared(*args, **named): ...  # type: ignore[no-untyped-def]
 
 
 def read_arguments(function: Callable[..., Any], args: list[Any], named: dict[str, Any], *, method: bool, durable: bool = False) -> tuple[list[Any], dict[str, Any]]:
