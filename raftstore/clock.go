@@ -31,6 +31,7 @@ type clock struct {
 	leap        time.Duration // the value of ahead after the pending jump
 	since       time.Duration // monotonic time when the jump was first seen
 	wrong       bool          // other nodes contradict the jump, so it is never accepted
+	shift       time.Duration // added to the time; only test nodes set it
 }
 
 func newClock(wall func() time.Time) *clock {
@@ -44,7 +45,7 @@ func (c *clock) Now() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	passed, _ := c.sample()
-	return time.Unix(0, int64(c.ahead+passed))
+	return time.Unix(0, int64(c.ahead+passed+c.shift))
 }
 
 // sample reads the system clock and decides whether to accept it. The caller holds mu.
@@ -135,3 +136,13 @@ func (g *Group) Ahead() time.Duration {
 // HeedClock samples the system clock, since a jump is timed from when it is first seen. If known is
 // true, it also records how far the clock is ahead of the other nodes.
 func (s *Store) HeedClock(ahead time.Duration, known bool) { s.clock.compare(ahead, known) }
+
+// Now returns the time of the clock that stamps new entries.
+func (s *Store) Now() time.Time { return s.clock.Now() }
+
+// ShiftClock moves the time of all logs forward, permanently. It is only for test nodes.
+func (s *Store) ShiftClock(by time.Duration) {
+	s.clock.mu.Lock()
+	defer s.clock.mu.Unlock()
+	s.clock.shift += by
+}

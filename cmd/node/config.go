@@ -23,7 +23,7 @@ type settings struct {
 }
 
 // commandLineOnly lists the flags that a file cannot set.
-var commandLineOnly = map[string]bool{"config": true, "print-config": true, "version": true}
+var commandLineOnly = map[string]bool{"config": true, "print-config": true, "version": true, "test-clock": true, "test-relay": true}
 
 // parse reads the environment, the command line and the configuration file.
 func (s settings) parse(args []string, env func(string) (string, bool)) error {

@@ -130,6 +130,9 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.String("config", "", "YAML `file` with these settings, such as port: 7460; flags and environment variables take precedence")
 	f.BoolVar(&o.print, "print-config", false, "print all settings with their sources, and exit")
 	f.BoolVar(&o.version, "version", false, "print the version and exit")
+	f.BoolVar(&c.TestClock, "test-clock", false, "let clients move the clock forward; the node refuses peers and existing data")
+	f.StringVar(&c.TestRelay, "test-relay", "", "with --test-clock, the Unix `socket` of a test process that runs Go functions")
+	f.Lookup("test-clock").Hidden, f.Lookup("test-relay").Hidden = true, true
 	f.Usage = func() { fmt.Fprintf(os.Stdout, help+"%[2]s", program(), f.FlagUsages()) }
 	f.SetOutput(io.Discard)
 
@@ -172,7 +175,7 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 func fromEnvironment(f *pflag.FlagSet, env func(string) (string, bool)) (err error) {
 	f.VisitAll(func(flag *pflag.Flag) {
 		name := variable(flag.Name)
-		if value, ok := env(name); ok && value != "" && err == nil {
+		if value, ok := env(name); ok && value != "" && err == nil && !flag.Hidden {
 			if e := f.Set(flag.Name, value); e != nil {
 				err = fmt.Errorf("%s=%s: %s", name, value, whyInvalid(flag, e))
 			}

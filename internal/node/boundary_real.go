@@ -34,8 +34,12 @@ func openWorld(c Config, p *place, logger *slog.Logger) (boundary, error) {
 	if c.LogStore == "bolt" {
 		logs = boltlog.Logs{}
 	}
+	var network peer.Network = peer.TCP{}
+	if c.TestClock {
+		network = noPeers{network}
+	}
 	return boundary{
-		network:     peer.TCP{},
+		network:     network,
 		listen:      func(address string) (net.Listener, error) { return net.Listen("tcp", address) },
 		conns:       connections(),
 		kv:          kv,
@@ -98,7 +102,7 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 	if err := worker.BecomeSubreaper(); err != nil {
 		logger.Warn("cannot adopt orphaned processes; they may outlive their workers", "error", err)
 	}
-	launcher, err := worker.New(worker.Config{Watchdog: c.Watchdog, Dir: filepath.Join(p.path, "workers"), Users: users, Space: space, Groups: groups, Inherit: inherits, API: p.api, Logger: logger})
+	launcher, err := worker.New(worker.Config{Watchdog: c.Watchdog, Dir: filepath.Join(p.path, "workers"), Users: users, Space: space, Groups: groups, Inherit: inherits, API: p.api, Relay: c.TestRelay, Logger: logger})
 	if err != nil {
 		return code{}, err
 	}
@@ -113,5 +117,9 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 	}
 	workers := newWorkers(start)
 	workers.logger, workers.announceShutdown = logger, launcher.AnnounceShutdown
-	return code{source: from, workers: workers, close: launcher.Close, secretFor: source.SecretFor}, nil
+	opened := code{source: from, workers: workers, close: launcher.Close, secretFor: source.SecretFor}
+	if c.TestRelay != "" {
+		opened.source = relayedSource{from, from, c.Watchdog[0]}
+	}
+	return opened, nil
 }

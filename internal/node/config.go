@@ -81,6 +81,11 @@ type Config struct {
 	// Resources has the number of units that the node offers of each named resource, such as gpu.
 	Resources map[string]uint32
 
+	// TestClock lets clients move the time of the logs forward. The node then refuses peers and existing data.
+	TestClock bool
+	// TestRelay is the Unix socket of a test process that runs the functions of Go apps. It needs TestClock.
+	TestRelay string
+
 	// localSecret is the file from which a worker node without --join-token derives its token.
 	localSecret string
 }
@@ -136,7 +141,10 @@ func (c Config) defaults() (Config, error) {
 		}
 		c.Watchdog = []string{exe, worker.WatchdogCommand}
 	}
-	return c, c.validate()
+	if err := c.validate(); err != nil {
+		return c, err
+	}
+	return c.forTest()
 }
 
 func (c Config) validate() error {

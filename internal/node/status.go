@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"net/http"
 	"os"
 	"os/user"
 	"slices"
@@ -12,7 +11,6 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/cluster"
-	"github.com/elasticcode/flow/cluster/tunnel"
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/model"
@@ -22,7 +20,7 @@ import (
 // newAPI makes the public API over this node.
 func (n *Node) newAPI() *api.API {
 	return api.New(api.Config{Node: n.self.Node, Name: n.name, Version: messages.Version, Logger: n.log, Connections: n.boundary.conns, Ready: n.ready, Metrics: n.metrics.registry, SocketTotals: n.socketTotals, Demand: n.demandReport,
-		Backup: n.backup, Mounted: map[string]http.Handler{tunnel.Path: tunnel.Handler(n.serveTunnel)}, CheckBlobStore: n.checkBlobStore, CheckBackup: n.checkBackup, QueryLeader: n.router.QueryLeader, Blobs: apiBlobs{n}, Hosts: append([]string{n.config.Bind, n.config.Advertise}, n.config.Hosts...), Pages: n.config.Pages, UI: n.config.UI, SQL: n.boundary.sql, Expressions: n.boundary.expressions, Traced: n.config.traced(), Access: n.access()},
+		Backup: n.backup, Mounted: n.mounted(), CheckBlobStore: n.checkBlobStore, CheckBackup: n.checkBackup, QueryLeader: n.router.QueryLeader, Blobs: apiBlobs{n}, Hosts: append([]string{n.config.Bind, n.config.Advertise}, n.config.Hosts...), Pages: n.config.Pages, UI: n.config.UI, SQL: n.boundary.sql, Expressions: n.boundary.expressions, Traced: n.config.traced(), Access: n.access()},
 		n.router, localModel{n}, n.code.source, networkInfo{n})
 }
 

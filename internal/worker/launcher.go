@@ -55,6 +55,7 @@ type Config struct {
 	Users   *Users  // keep workers apart that are to be (messages.Environment.Apart); nil: none is
 	Space   *Space  // hides the node's files from all others; nil: nothing does
 	Groups  *Groups // bound what workers take; nil: nothing does
+	Relay   string  // the Unix socket of a test process that runs all Go workers; empty on other nodes
 }
 
 // Launcher starts workers and ends them.

@@ -269,6 +269,12 @@ func (p *Process) connect(env messages.Environment, s *pipes) (err error) {
 
 // runs gives the interpreter's arguments.
 func (l *Launcher) runs(env messages.Environment) []string {
+	if env.Language == messages.Go && l.config.Relay != "" {
+		return slices.Concat(l.config.Watchdog[1:], []string{relayArg, l.config.Relay})
+	}
+	if env.Language == messages.Go {
+		return nil
+	}
 	if env.Language == messages.Builtin {
 		return []string{BuiltinCommand}
 	}

@@ -44,6 +44,8 @@ func Watchdog(args []string) int {
 	switch {
 	case len(args) == 1 && args[0] == containerArg:
 		return contain()
+	case len(args) == 2 && args[0] == relayArg:
+		return relay(args[1])
 	case len(args) > 1 && args[0] == insideArg:
 		return inside(args[1:])
 	}
