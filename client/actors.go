@@ -39,6 +39,11 @@ func (a *Actor) Info(ctx context.Context) (*messages.ActorInfo, error) {
 	return Ask(ctx, a.client, messagesconnect.ActorsClient.Get, &messages.GetActorRequest{Class: a.Class, ActorId: a.ID})
 }
 
+// ReadMap returns a page of one of the actor's stored maps. Errors are those of Info.
+func (a *Actor) ReadMap(ctx context.Context, r *messages.MapRange) (*messages.MapPage, error) {
+	return Ask(ctx, a.client, messagesconnect.ActorsClient.ReadMap, &messages.ReadMapRequest{Class: a.Class, ActorId: a.ID, Range: r})
+}
+
 // SetState replaces the actor's state with a value that encodes as a JSON object.
 // Errors: NotFound (the class), Invalid, Conflict (a call holds the actor), Unavailable.
 func (a *Actor) SetState(ctx context.Context, state any) error {

@@ -2899,6 +2899,249 @@ func (x *GetActorRequest) GetActorId() string {
 	return ""
 }
 
+type ReadMapRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
+	Class   string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
+	ActorId string `protobuf:"bytes,2,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	// The map and its entries to read. A map that does not exist is empty.
+	Range         *MapRange `protobuf:"bytes,3,opt,name=range,proto3" json:"range,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadMapRequest) Reset() {
+	*x = ReadMapRequest{}
+	mi := &file_messages_api_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadMapRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadMapRequest) ProtoMessage() {}
+
+func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadMapRequest.ProtoReflect.Descriptor instead.
+func (*ReadMapRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *ReadMapRequest) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *ReadMapRequest) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *ReadMapRequest) GetRange() *MapRange {
+	if x != nil {
+		return x.Range
+	}
+	return nil
+}
+
+type WatchActorRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
+	Class   string `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
+	ActorId string `protobuf:"bytes,2,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	// An offset from an earlier response, or `0` for the oldest stored notification. If it is empty,
+	// the response is immediate, and has only the offset of the stream's end.
+	Offset string `protobuf:"bytes,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	// How long to wait, in milliseconds. The default and maximum are 20 seconds.
+	Timeout       int64 `protobuf:"varint,4,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchActorRequest) Reset() {
+	*x = WatchActorRequest{}
+	mi := &file_messages_api_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchActorRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchActorRequest) ProtoMessage() {}
+
+func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchActorRequest.ProtoReflect.Descriptor instead.
+func (*WatchActorRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *WatchActorRequest) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *WatchActorRequest) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *WatchActorRequest) GetOffset() string {
+	if x != nil {
+		return x.Offset
+	}
+	return ""
+}
+
+func (x *WatchActorRequest) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+type WatchActorResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The notifications after the offset, up to about 256 KiB. Empty if the request timed out.
+	Notifications []*Notification `protobuf:"bytes,1,rep,name=notifications,proto3" json:"notifications,omitempty"`
+	// The offset to request next.
+	NextOffset    string `protobuf:"bytes,2,opt,name=next_offset,json=nextOffset,proto3" json:"next_offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchActorResponse) Reset() {
+	*x = WatchActorResponse{}
+	mi := &file_messages_api_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchActorResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchActorResponse) ProtoMessage() {}
+
+func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchActorResponse.ProtoReflect.Descriptor instead.
+func (*WatchActorResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *WatchActorResponse) GetNotifications() []*Notification {
+	if x != nil {
+		return x.Notifications
+	}
+	return nil
+}
+
+func (x *WatchActorResponse) GetNextOffset() string {
+	if x != nil {
+		return x.NextOffset
+	}
+	return ""
+}
+
+// A value that an actor's method passed to `notify`.
+type Notification struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The value as JSON.
+	Value string `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
+	// The offset from which to resume after this notification.
+	Offset        string `protobuf:"bytes,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Notification) Reset() {
+	*x = Notification{}
+	mi := &file_messages_api_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Notification) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Notification) ProtoMessage() {}
+
+func (x *Notification) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Notification.ProtoReflect.Descriptor instead.
+func (*Notification) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *Notification) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *Notification) GetOffset() string {
+	if x != nil {
+		return x.Offset
+	}
+	return ""
+}
+
 type SetActorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
@@ -2927,7 +3170,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +3182,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3195,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -3018,7 +3261,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3030,7 +3273,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3043,7 +3286,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -3087,15 +3330,17 @@ type ActorInfo struct {
 	// The slot that last wrote the state.
 	Slot string `protobuf:"bytes,8,opt,name=slot,proto3" json:"slot,omitempty"`
 	// The actor's mailbox. Unset if it is idle.
-	Mailbox       *Mailbox        `protobuf:"bytes,9,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
-	Reminders     []*ReminderInfo `protobuf:"bytes,10,rep,name=reminders,proto3" json:"reminders,omitempty"`
+	Mailbox   *Mailbox        `protobuf:"bytes,9,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
+	Reminders []*ReminderInfo `protobuf:"bytes,10,rep,name=reminders,proto3" json:"reminders,omitempty"`
+	// The actor's stored maps.
+	Maps          []*MapInfo `protobuf:"bytes,11,rep,name=maps,proto3" json:"maps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3107,7 +3352,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3120,7 +3365,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -3193,6 +3438,13 @@ func (x *ActorInfo) GetReminders() []*ReminderInfo {
 	return nil
 }
 
+func (x *ActorInfo) GetMaps() []*MapInfo {
+	if x != nil {
+		return x.Maps
+	}
+	return nil
+}
+
 // A reminder, which is a future call that an actor has scheduled to one of its own methods.
 type ReminderInfo struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -3209,7 +3461,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3221,7 +3473,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +3486,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -3280,7 +3532,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3292,7 +3544,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3305,7 +3557,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -3342,7 +3594,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3354,7 +3606,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3367,7 +3619,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -3439,7 +3691,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3451,7 +3703,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3464,7 +3716,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -3612,7 +3864,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3624,7 +3876,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3637,7 +3889,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -3676,6 +3928,8 @@ type Recording struct {
 	// Whether the method has completed, and `state` is the actor's current state instead of the one
 	// that the method saw.
 	LaterState bool `protobuf:"varint,8,opt,name=later_state,json=laterState,proto3" json:"later_state,omitempty"`
+	// For a failed method, its reads of stored maps as a JSON list. Each has a `range` and a `page`.
+	MapReads string `protobuf:"bytes,30,opt,name=map_reads,json=mapReads,proto3" json:"map_reads,omitempty"`
 	// A page of a durable call's turns, including their large values.
 	Turns []*Turn `protobuf:"bytes,9,rep,name=turns,proto3" json:"turns,omitempty"`
 	// The number of the turn that starts the next page, or 0 on the last page.
@@ -3697,7 +3951,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3709,7 +3963,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3722,7 +3976,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -3779,6 +4033,13 @@ func (x *Recording) GetLaterState() bool {
 		return x.LaterState
 	}
 	return false
+}
+
+func (x *Recording) GetMapReads() string {
+	if x != nil {
+		return x.MapReads
+	}
+	return ""
 }
 
 func (x *Recording) GetTurns() []*Turn {
@@ -3840,7 +4101,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3852,7 +4113,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3865,7 +4126,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -3900,7 +4161,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3912,7 +4173,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3925,7 +4186,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -3991,7 +4252,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4003,7 +4264,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4016,7 +4277,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -4061,7 +4322,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4073,7 +4334,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4086,7 +4347,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -4124,7 +4385,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4136,7 +4397,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4149,7 +4410,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -4185,7 +4446,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4197,7 +4458,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4210,7 +4471,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -4276,7 +4537,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4288,7 +4549,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4301,7 +4562,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -4449,7 +4710,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4461,7 +4722,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4474,7 +4735,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -4557,7 +4818,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4569,7 +4830,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4582,7 +4843,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -4700,7 +4961,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4712,7 +4973,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4725,7 +4986,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -4776,7 +5037,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4788,7 +5049,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4801,7 +5062,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -4839,7 +5100,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4851,7 +5112,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4864,7 +5125,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -4898,7 +5159,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4910,7 +5171,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4923,7 +5184,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -4959,7 +5220,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4971,7 +5232,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4984,7 +5245,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SendResult) GetId() string {
@@ -5040,7 +5301,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5052,7 +5313,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5065,7 +5326,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -5097,7 +5358,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5109,7 +5370,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5122,7 +5383,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *WaitItem) GetId() string {
@@ -5156,7 +5417,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5429,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5442,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -5205,7 +5466,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5217,7 +5478,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5230,7 +5491,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -5278,7 +5539,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5290,7 +5551,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5303,7 +5564,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -5376,7 +5637,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5388,7 +5649,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5401,7 +5662,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -5444,7 +5705,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5456,7 +5717,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5469,7 +5730,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -5501,7 +5762,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5513,7 +5774,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5526,7 +5787,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -5570,7 +5831,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5582,7 +5843,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5595,7 +5856,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -5655,7 +5916,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5667,7 +5928,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5680,7 +5941,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Gate) GetSocket() string {
@@ -5758,7 +6019,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5770,7 +6031,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5783,7 +6044,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -5833,7 +6094,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5845,7 +6106,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5858,7 +6119,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -5894,7 +6155,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5906,7 +6167,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5919,7 +6180,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -5967,7 +6228,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5979,7 +6240,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5992,7 +6253,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -6023,7 +6284,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6035,7 +6296,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6048,7 +6309,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -6100,7 +6361,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6112,7 +6373,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6125,7 +6386,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -6168,7 +6429,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6180,7 +6441,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6193,7 +6454,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -6241,7 +6502,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6253,7 +6514,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6266,7 +6527,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -6290,7 +6551,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6302,7 +6563,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6315,7 +6576,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -6476,7 +6737,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6488,7 +6749,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6501,7 +6762,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CallInfo) GetId() string {
@@ -6943,7 +7204,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6955,7 +7216,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6968,7 +7229,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -7017,7 +7278,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7029,7 +7290,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7042,7 +7303,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -7080,7 +7341,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7092,7 +7353,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7105,7 +7366,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -7152,7 +7413,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7164,7 +7425,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7177,7 +7438,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -7198,7 +7459,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7210,7 +7471,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7223,7 +7484,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -7256,7 +7517,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7268,7 +7529,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7281,7 +7542,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -7322,7 +7583,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7334,7 +7595,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7347,7 +7608,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -7369,7 +7630,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7381,7 +7642,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7394,7 +7655,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -7425,7 +7686,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7437,7 +7698,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7450,7 +7711,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -7484,7 +7745,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7496,7 +7757,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7509,7 +7770,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -7536,7 +7797,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7548,7 +7809,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7561,7 +7822,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Redriven) GetId() string {
@@ -7602,7 +7863,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7614,7 +7875,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7627,7 +7888,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -7647,7 +7908,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7659,7 +7920,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7672,7 +7933,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -7737,7 +7998,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7749,7 +8010,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7762,7 +8023,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -7933,7 +8194,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7945,7 +8206,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7958,7 +8219,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Sight) GetOwner() string {
@@ -8017,7 +8278,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8029,7 +8290,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8042,7 +8303,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -8122,7 +8383,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8134,7 +8395,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8147,7 +8408,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -8252,7 +8513,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8264,7 +8525,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8277,7 +8538,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -8329,7 +8590,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8341,7 +8602,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8354,7 +8615,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -8405,7 +8666,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8417,7 +8678,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8430,7 +8691,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -8452,7 +8713,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8464,7 +8725,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8477,7 +8738,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -8503,7 +8764,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8515,7 +8776,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8528,7 +8789,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -8569,7 +8830,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8581,7 +8842,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8594,7 +8855,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -8683,7 +8944,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8695,7 +8956,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8708,7 +8969,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -8755,7 +9016,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8767,7 +9028,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8780,7 +9041,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -8846,7 +9107,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8858,7 +9119,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8871,7 +9132,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -8976,7 +9237,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8988,7 +9249,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9001,7 +9262,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -9054,7 +9315,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9066,7 +9327,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9079,7 +9340,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -9131,7 +9392,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9143,7 +9404,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9156,7 +9417,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -9209,7 +9470,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9221,7 +9482,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9234,7 +9495,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -9266,7 +9527,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9278,7 +9539,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9291,7 +9552,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -9340,7 +9601,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9352,7 +9613,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9365,7 +9626,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Project) GetFile() string {
@@ -9416,7 +9677,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9428,7 +9689,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9441,7 +9702,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -9499,7 +9760,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9511,7 +9772,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9524,7 +9785,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -9570,7 +9831,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9582,7 +9843,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9595,7 +9856,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -9682,7 +9943,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9694,7 +9955,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9707,7 +9968,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -9743,7 +10004,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9755,7 +10016,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9768,7 +10029,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -9802,7 +10063,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9814,7 +10075,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9827,7 +10088,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -9870,7 +10131,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9882,7 +10143,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9895,7 +10156,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -9961,7 +10222,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9973,7 +10234,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9986,7 +10247,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -10168,7 +10429,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10180,7 +10441,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10193,7 +10454,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -10301,7 +10562,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10313,7 +10574,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10326,7 +10587,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -10394,7 +10655,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10406,7 +10667,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10419,7 +10680,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -10569,7 +10830,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10581,7 +10842,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10594,7 +10855,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -10665,7 +10926,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10677,7 +10938,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10690,7 +10951,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -10736,7 +10997,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10748,7 +11009,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10761,7 +11022,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 type NetworkInfo struct {
@@ -10801,7 +11062,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10813,7 +11074,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10826,7 +11087,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -10979,7 +11240,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10991,7 +11252,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11004,7 +11265,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -11108,7 +11369,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11120,7 +11381,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11133,7 +11394,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -11188,7 +11449,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11200,7 +11461,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11213,7 +11474,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Explanation) GetId() string {
@@ -11352,7 +11613,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11364,7 +11625,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11377,7 +11638,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -11439,7 +11700,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11451,7 +11712,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11464,7 +11725,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Notice) GetChannel() string {
@@ -11577,7 +11838,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11589,7 +11850,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11602,7 +11863,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -11629,7 +11890,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11641,7 +11902,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11654,7 +11915,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -11683,7 +11944,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11695,7 +11956,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11708,7 +11969,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -11754,7 +12015,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11766,7 +12027,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11779,7 +12040,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -11838,7 +12099,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11850,7 +12111,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11863,7 +12124,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -11906,7 +12167,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11918,7 +12179,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11931,7 +12192,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -11991,7 +12252,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12003,7 +12264,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12016,7 +12277,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -12053,7 +12314,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12065,7 +12326,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12078,7 +12339,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -12105,7 +12366,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12117,7 +12378,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12130,7 +12391,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -12157,7 +12418,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12169,7 +12430,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12182,7 +12443,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -12200,7 +12461,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12212,7 +12473,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12225,7 +12486,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 type ResumeRequest struct {
@@ -12236,7 +12497,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12248,7 +12509,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12261,7 +12522,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 type FinishUpgradeRequest struct {
@@ -12272,7 +12533,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12284,7 +12545,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12297,7 +12558,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 type LoginRequest struct {
@@ -12320,7 +12581,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12332,7 +12593,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12345,7 +12606,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -12398,7 +12659,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12410,7 +12671,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12423,7 +12684,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -12439,7 +12700,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12451,7 +12712,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12464,7 +12725,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -12494,7 +12755,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12506,7 +12767,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12519,7 +12780,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -12553,7 +12814,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12565,7 +12826,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12578,7 +12839,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Credential) GetToken() string {
@@ -12617,7 +12878,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12629,7 +12890,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12642,7 +12903,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 type Identity struct {
@@ -12669,7 +12930,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12681,7 +12942,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12694,7 +12955,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Identity) GetUser() string {
@@ -12767,7 +13028,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12779,7 +13040,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12792,7 +13053,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -12828,7 +13089,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12840,7 +13101,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12853,7 +13114,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -12900,7 +13161,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12912,7 +13173,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12925,7 +13186,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -12981,7 +13242,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12993,7 +13254,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13006,7 +13267,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -13035,7 +13296,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13047,7 +13308,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13060,7 +13321,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -13085,7 +13346,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13097,7 +13358,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13110,7 +13371,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -13135,7 +13396,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13147,7 +13408,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13160,7 +13421,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -13220,7 +13481,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13232,7 +13493,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13245,7 +13506,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -13289,7 +13550,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13301,7 +13562,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13314,7 +13575,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -13351,7 +13612,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13363,7 +13624,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13376,7 +13637,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -13432,7 +13693,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13444,7 +13705,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13457,7 +13718,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -13482,7 +13743,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13494,7 +13755,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13507,7 +13768,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 type RotateResponse struct {
@@ -13522,7 +13783,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13534,7 +13795,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13547,7 +13808,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -13574,7 +13835,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13586,7 +13847,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13599,7 +13860,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -13621,7 +13882,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13633,7 +13894,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13646,7 +13907,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -13675,7 +13936,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13687,7 +13948,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13700,7 +13961,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -13726,7 +13987,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13738,7 +13999,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13751,7 +14012,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -13773,7 +14034,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13785,7 +14046,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13798,7 +14059,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -13825,7 +14086,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13837,7 +14098,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13850,7 +14111,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -13882,7 +14143,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13894,7 +14155,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13907,7 +14168,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -13993,7 +14254,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14005,7 +14266,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14018,7 +14279,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -14146,7 +14407,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14158,7 +14419,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14171,7 +14432,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -14205,7 +14466,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14217,7 +14478,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14230,7 +14491,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -14269,7 +14530,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14281,7 +14542,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14294,7 +14555,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -14316,7 +14577,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14328,7 +14589,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14341,7 +14602,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -14401,7 +14662,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14413,7 +14674,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14426,7 +14687,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -14492,7 +14753,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14504,7 +14765,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14517,7 +14778,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -14554,7 +14815,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14566,7 +14827,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14579,7 +14840,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -14617,7 +14878,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14629,7 +14890,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14642,7 +14903,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -14693,7 +14954,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14705,7 +14966,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14718,7 +14979,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -14796,7 +15057,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14808,7 +15069,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14821,7 +15082,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -14889,7 +15150,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14901,7 +15162,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14914,7 +15175,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -14987,7 +15248,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14999,7 +15260,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15012,7 +15273,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -15048,7 +15309,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15060,7 +15321,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15073,7 +15334,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -15104,7 +15365,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15116,7 +15377,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15129,7 +15390,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -15161,7 +15422,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15173,7 +15434,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15186,7 +15447,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 type DescribeResponse struct {
@@ -15198,7 +15459,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15210,7 +15471,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15223,7 +15484,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -15245,7 +15506,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15257,7 +15518,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15270,7 +15531,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *TableInfo) GetName() string {
@@ -15309,7 +15570,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15321,7 +15582,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15334,7 +15595,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -15375,7 +15636,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15387,7 +15648,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15400,7 +15661,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -15423,7 +15684,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15435,7 +15696,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15448,7 +15709,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -15486,7 +15747,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15498,7 +15759,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15511,7 +15772,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -15557,7 +15818,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15569,7 +15830,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15582,7 +15843,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -15649,7 +15910,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15661,7 +15922,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15674,7 +15935,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 type ListFlowsResponse struct {
@@ -15688,7 +15949,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15700,7 +15961,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15713,7 +15974,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -15748,7 +16009,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15760,7 +16021,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15773,7 +16034,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -15824,7 +16085,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15836,7 +16097,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15849,7 +16110,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -15876,7 +16137,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15888,7 +16149,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15901,7 +16162,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -15921,7 +16182,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15933,7 +16194,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15946,7 +16207,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -15969,7 +16230,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15981,7 +16242,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15994,7 +16255,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Commit) GetHash() string {
@@ -16042,7 +16303,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16054,7 +16315,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16067,7 +16328,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -16108,7 +16369,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16120,7 +16381,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16133,7 +16394,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -16159,7 +16420,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16171,7 +16432,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16184,7 +16445,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -16225,7 +16486,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16237,7 +16498,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16250,7 +16511,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -16268,7 +16529,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16280,7 +16541,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16293,7 +16554,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 type ListRepositoriesResponse struct {
@@ -16306,7 +16567,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16318,7 +16579,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16331,7 +16592,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -16351,7 +16612,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16363,7 +16624,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16376,7 +16637,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -16394,7 +16655,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16406,7 +16667,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16419,7 +16680,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 type ListVersionsRequest struct {
@@ -16433,7 +16694,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16445,7 +16706,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16458,7 +16719,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -16485,7 +16746,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16497,7 +16758,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16510,7 +16771,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -16531,7 +16792,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16543,7 +16804,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16556,7 +16817,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -16587,7 +16848,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16599,7 +16860,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16612,7 +16873,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -16646,7 +16907,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16658,7 +16919,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16671,7 +16932,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -16691,7 +16952,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16703,7 +16964,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16716,7 +16977,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -16743,7 +17004,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16755,7 +17016,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16768,7 +17029,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -16807,7 +17068,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16819,7 +17080,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16832,7 +17093,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -16919,7 +17180,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16931,7 +17192,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16944,7 +17205,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *BlobShare) GetName() string {
@@ -17223,7 +17484,23 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05total\x18\x03 \x01(\x03R\x05total\"B\n" +
 	"\x0fGetActorRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
-	"\bactor_id\x18\x02 \x01(\tR\aactorId\"\xe7\x01\n" +
+	"\bactor_id\x18\x02 \x01(\tR\aactorId\"j\n" +
+	"\x0eReadMapRequest\x12\x14\n" +
+	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
+	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12'\n" +
+	"\x05range\x18\x03 \x01(\v2\x11.flow.v1.MapRangeR\x05range\"v\n" +
+	"\x11WatchActorRequest\x12\x14\n" +
+	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
+	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\tR\x06offset\x12\x18\n" +
+	"\atimeout\x18\x04 \x01(\x03R\atimeout\"r\n" +
+	"\x12WatchActorResponse\x12;\n" +
+	"\rnotifications\x18\x01 \x03(\v2\x15.flow.v1.NotificationR\rnotifications\x12\x1f\n" +
+	"\vnext_offset\x18\x02 \x01(\tR\n" +
+	"nextOffset\"<\n" +
+	"\fNotification\x12\x14\n" +
+	"\x05value\x18\x01 \x01(\tR\x05value\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\tR\x06offset\"\xe7\x01\n" +
 	"\x0fSetActorRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\x14\n" +
@@ -17239,7 +17516,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\"\n" +
 	"\n" +
 	"expect_tag\x18\x03 \x01(\tH\x00R\texpectTag\x88\x01\x01B\r\n" +
-	"\v_expect_tag\"\x9f\x02\n" +
+	"\v_expect_tag\"\xc5\x02\n" +
 	"\tActorInfo\x12\x19\n" +
 	"\bactor_id\x18\x01 \x01(\tR\aactorId\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -17251,7 +17528,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04slot\x18\b \x01(\tR\x04slot\x12*\n" +
 	"\amailbox\x18\t \x01(\v2\x10.flow.v1.MailboxR\amailbox\x123\n" +
 	"\treminders\x18\n" +
-	" \x03(\v2\x15.flow.v1.ReminderInfoR\treminders\"b\n" +
+	" \x03(\v2\x15.flow.v1.ReminderInfoR\treminders\x12$\n" +
+	"\x04maps\x18\v \x03(\v2\x10.flow.v1.MapInfoR\x04maps\"b\n" +
 	"\fReminderInfo\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x10\n" +
@@ -17291,7 +17569,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06unread\x18\x13 \x03(\v2\x12.flow.v1.TurnInputR\x06unread\"B\n" +
 	"\x13GetRecordingRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
-	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\"\xca\x03\n" +
+	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\"\xe7\x03\n" +
 	"\tRecording\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x1c\n" +
 	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x1a\n" +
@@ -17303,7 +17581,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"checkpoint\x12\x14\n" +
 	"\x05state\x18\a \x01(\tR\x05state\x12\x1f\n" +
 	"\vlater_state\x18\b \x01(\bR\n" +
-	"laterState\x12#\n" +
+	"laterState\x12\x1b\n" +
+	"\tmap_reads\x18\x1e \x01(\tR\bmapReads\x12#\n" +
 	"\x05turns\x18\t \x03(\v2\r.flow.v1.TurnR\x05turns\x12\x1b\n" +
 	"\tnext_turn\x18\n" +
 	" \x01(\rR\bnextTurn\x12*\n" +
@@ -18446,10 +18725,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aConvert\x12\x17.flow.v1.ConvertRequest\x1a\x18.flow.v1.ConvertResponse2\x8d\x01\n" +
 	"\tMailboxes\x12E\n" +
 	"\x04List\x12\x1d.flow.v1.ListMailboxesRequest\x1a\x1e.flow.v1.ListMailboxesResponse\x129\n" +
-	"\x06Update\x12\x1d.flow.v1.UpdateMailboxRequest\x1a\x10.flow.v1.Mailbox2\xee\x01\n" +
+	"\x06Update\x12\x1d.flow.v1.UpdateMailboxRequest\x1a\x10.flow.v1.Mailbox2\xe6\x02\n" +
 	"\x06Actors\x12?\n" +
 	"\x04List\x12\x1a.flow.v1.ListActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x123\n" +
-	"\x03Get\x12\x18.flow.v1.GetActorRequest\x1a\x12.flow.v1.ActorInfo\x123\n" +
+	"\x03Get\x12\x18.flow.v1.GetActorRequest\x1a\x12.flow.v1.ActorInfo\x124\n" +
+	"\aReadMap\x12\x17.flow.v1.ReadMapRequest\x1a\x10.flow.v1.MapPage\x12@\n" +
+	"\x05Watch\x12\x1a.flow.v1.WatchActorRequest\x1a\x1b.flow.v1.WatchActorResponse\x123\n" +
 	"\x03Set\x12\x18.flow.v1.SetActorRequest\x1a\x12.flow.v1.ActorInfo\x129\n" +
 	"\x06Delete\x12\x1b.flow.v1.DeleteActorRequest\x1a\x12.flow.v1.ActorInfo2u\n" +
 	"\bJournals\x123\n" +
@@ -18487,7 +18768,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 231)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 235)
 var file_messages_api_proto_goTypes = []any{
 	(*GetEditionRequest)(nil),           // 0: flow.v1.GetEditionRequest
 	(*GetEditionResponse)(nil),          // 1: flow.v1.GetEditionResponse
@@ -18527,239 +18808,246 @@ var file_messages_api_proto_goTypes = []any{
 	(*ListActorsRequest)(nil),           // 35: flow.v1.ListActorsRequest
 	(*ListActorsResponse)(nil),          // 36: flow.v1.ListActorsResponse
 	(*GetActorRequest)(nil),             // 37: flow.v1.GetActorRequest
-	(*SetActorRequest)(nil),             // 38: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),          // 39: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                   // 40: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),                // 41: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),           // 42: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),              // 43: flow.v1.UpgradeRequest
-	(*Journal)(nil),                     // 44: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 45: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 46: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 47: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 48: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 49: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 50: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 51: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 52: flow.v1.Position
-	(*RunRequest)(nil),                  // 53: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 54: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 55: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 56: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 57: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 58: flow.v1.SendItem
-	(*SendResponse)(nil),                // 59: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 60: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 61: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 62: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 63: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 64: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 65: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 66: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 67: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 68: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 69: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 70: flow.v1.Gate
-	(*GateInput)(nil),                   // 71: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 72: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 73: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 74: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 75: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 76: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 77: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 78: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 79: flow.v1.CancelledCall
-	(*CallInfo)(nil),                    // 80: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 81: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 82: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 83: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 84: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 85: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 86: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 87: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 88: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 89: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 90: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 91: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 92: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 93: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 94: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 95: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 96: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 97: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 98: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 99: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 100: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 101: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 102: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 103: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 104: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 105: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 106: flow.v1.ObjectResponse
-	(*ListRequest)(nil),                 // 107: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 108: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 109: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 110: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 111: flow.v1.InspectResponse
-	(*Project)(nil),                     // 112: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 113: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 114: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 115: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 116: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 117: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 118: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 119: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 120: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 121: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 122: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 123: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 124: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 125: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 126: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 127: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),                   // 128: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 129: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 130: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 131: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 132: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 133: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 134: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 135: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 136: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 137: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 138: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 139: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 140: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 141: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 142: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 143: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 144: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 145: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 146: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 147: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 148: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 149: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 150: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 151: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 152: flow.v1.Identity
-	(*CanRequest)(nil),                  // 153: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 154: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 155: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),         // 156: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 157: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 158: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 159: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 160: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 161: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 162: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 163: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 164: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 165: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 166: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 167: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 168: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 169: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 170: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 171: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 172: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 173: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 174: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 175: flow.v1.History
-	(*GetRatesRequest)(nil),             // 176: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 177: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 178: flow.v1.Minute
-	(*ExportRequest)(nil),               // 179: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 180: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 181: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 182: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 183: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 184: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 185: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 186: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 187: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 188: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 189: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 190: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 191: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 192: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 193: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 194: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 195: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 196: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 197: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 198: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 199: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 200: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 201: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 202: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 203: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 204: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 205: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 206: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 207: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 208: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 209: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 210: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 211: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 212: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 213: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 214: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 215: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 216: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 217: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 218: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 219: flow.v1.BlobShare
-	nil,                                 // 220: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 221: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 222: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 223: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 224: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 225: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 226: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 227: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 228: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 229: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 230: flow.v1.Rates.SocketsEntry
-	(*Turn)(nil),                        // 231: flow.v1.Turn
-	(*TurnInput)(nil),                   // 232: flow.v1.TurnInput
-	(*Code)(nil),                        // 233: flow.v1.Code
-	(FunctionKind)(0),                   // 234: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 235: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 236: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 237: flow.v1.Arrival
-	(*Failure)(nil),                     // 238: flow.v1.Failure
-	(*Event)(nil),                       // 239: flow.v1.Event
-	(*Arguments)(nil),                   // 240: flow.v1.Arguments
-	(*Awaited)(nil),                     // 241: flow.v1.Awaited
-	(*Progress)(nil),                    // 242: flow.v1.Progress
-	(*Object)(nil),                      // 243: flow.v1.Object
-	(Kind)(0),                           // 244: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 245: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 246: flow.v1.Processor
-	(*Function)(nil),                    // 247: flow.v1.Function
-	(*Point)(nil),                       // 248: flow.v1.Point
-	(*BackupStatus)(nil),                // 249: flow.v1.BackupStatus
-	(*SinkProgress)(nil),                // 250: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 251: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 252: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 253: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 254: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 255: flow.v1.StoredRepository
+	(*ReadMapRequest)(nil),              // 38: flow.v1.ReadMapRequest
+	(*WatchActorRequest)(nil),           // 39: flow.v1.WatchActorRequest
+	(*WatchActorResponse)(nil),          // 40: flow.v1.WatchActorResponse
+	(*Notification)(nil),                // 41: flow.v1.Notification
+	(*SetActorRequest)(nil),             // 42: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),          // 43: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 44: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 45: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 46: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 47: flow.v1.UpgradeRequest
+	(*Journal)(nil),                     // 48: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 49: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 50: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 51: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 52: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 53: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 54: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 55: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 56: flow.v1.Position
+	(*RunRequest)(nil),                  // 57: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 58: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 59: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 60: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 61: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 62: flow.v1.SendItem
+	(*SendResponse)(nil),                // 63: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 64: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 65: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 66: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 67: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 68: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 69: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 70: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 71: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 72: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 73: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 74: flow.v1.Gate
+	(*GateInput)(nil),                   // 75: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 76: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 77: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 78: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 79: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 80: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 81: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 82: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 83: flow.v1.CancelledCall
+	(*CallInfo)(nil),                    // 84: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 85: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 86: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 87: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 88: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 89: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 90: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 91: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 92: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 93: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 94: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 95: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 96: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 97: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 98: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 99: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 100: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 101: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 102: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 103: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 104: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 105: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 106: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 107: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 108: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 109: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 110: flow.v1.ObjectResponse
+	(*ListRequest)(nil),                 // 111: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 112: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 113: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 114: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 115: flow.v1.InspectResponse
+	(*Project)(nil),                     // 116: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 117: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 118: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 119: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 120: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 121: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 122: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 123: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 124: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 125: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 126: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 127: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 128: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 129: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 130: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 131: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),                   // 132: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 133: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 134: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 135: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 136: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 137: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 138: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 139: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 140: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 141: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 142: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 143: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 144: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 145: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 146: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 147: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 148: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 149: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 150: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 151: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 152: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 153: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 154: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 155: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 156: flow.v1.Identity
+	(*CanRequest)(nil),                  // 157: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 158: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 159: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),         // 160: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 161: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 162: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 163: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 164: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 165: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 166: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 167: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 168: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 169: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 170: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 171: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 172: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 173: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 174: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 175: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 176: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 177: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 178: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 179: flow.v1.History
+	(*GetRatesRequest)(nil),             // 180: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 181: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 182: flow.v1.Minute
+	(*ExportRequest)(nil),               // 183: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 184: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 185: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 186: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 187: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 188: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 189: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 190: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 191: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 192: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 193: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 194: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 195: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 196: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 197: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 198: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 199: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 200: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 201: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 202: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 203: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 204: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 205: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 206: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 207: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 208: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 209: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 210: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 211: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 212: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 213: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 214: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 215: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 216: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 217: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 218: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 219: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 220: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 221: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 222: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 223: flow.v1.BlobShare
+	nil,                                 // 224: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 225: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 226: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 227: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 228: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 229: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 230: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 231: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 232: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 233: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 234: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 235: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 236: flow.v1.MapInfo
+	(*Turn)(nil),                        // 237: flow.v1.Turn
+	(*TurnInput)(nil),                   // 238: flow.v1.TurnInput
+	(*Code)(nil),                        // 239: flow.v1.Code
+	(FunctionKind)(0),                   // 240: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 241: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 242: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 243: flow.v1.Arrival
+	(*Failure)(nil),                     // 244: flow.v1.Failure
+	(*Event)(nil),                       // 245: flow.v1.Event
+	(*Arguments)(nil),                   // 246: flow.v1.Arguments
+	(*Awaited)(nil),                     // 247: flow.v1.Awaited
+	(*Progress)(nil),                    // 248: flow.v1.Progress
+	(*Object)(nil),                      // 249: flow.v1.Object
+	(Kind)(0),                           // 250: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 251: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 252: flow.v1.Processor
+	(*Function)(nil),                    // 253: flow.v1.Function
+	(*Point)(nil),                       // 254: flow.v1.Point
+	(*BackupStatus)(nil),                // 255: flow.v1.BackupStatus
+	(*SinkProgress)(nil),                // 256: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 257: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 258: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 259: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 260: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 261: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 262: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	220, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	221, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	222, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	80,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	224, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	225, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	226, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	84,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	8,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	8,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	223, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	227, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	13,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	52,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	56,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	21,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	22,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	224, // 11: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	225, // 12: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	228, // 11: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	229, // 12: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	25,  // 13: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	26,  // 14: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	26,  // 15: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -18767,356 +19055,363 @@ var file_messages_api_proto_depIdxs = []int32{
 	27,  // 17: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
 	30,  // 18: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
 	33,  // 19: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	40,  // 20: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	33,  // 21: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	41,  // 22: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	80,  // 23: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	231, // 24: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	232, // 25: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	232, // 26: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	80,  // 27: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	233, // 28: flow.v1.Recording.code:type_name -> flow.v1.Code
-	231, // 29: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	231, // 30: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	233, // 31: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	49,  // 32: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	234, // 33: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	226, // 34: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	235, // 35: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	52,  // 36: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	235, // 37: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	52,  // 38: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	58,  // 39: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	53,  // 40: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	55,  // 41: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	60,  // 42: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	236, // 43: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	52,  // 44: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	62,  // 45: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	64,  // 46: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	80,  // 47: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	236, // 48: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	67,  // 49: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	52,  // 50: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	53,  // 51: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	68,  // 52: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	80,  // 53: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	236, // 54: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	69,  // 55: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	71,  // 56: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	237, // 57: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	80,  // 58: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	52,  // 59: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	79,  // 60: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	236, // 61: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	238, // 62: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	239, // 63: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	240, // 64: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	52,  // 65: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	241, // 66: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	242, // 67: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	234, // 68: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	235, // 69: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	83,  // 70: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	80,  // 71: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	227, // 72: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	88,  // 73: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	236, // 74: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	91,  // 75: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	236, // 76: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	52,  // 77: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	95,  // 78: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	80,  // 79: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	52,  // 80: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	98,  // 81: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	53,  // 82: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	80,  // 83: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	80,  // 84: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	243, // 85: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	244, // 86: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	243, // 87: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	244, // 88: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	244, // 89: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	52,  // 90: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	243, // 91: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	52,  // 92: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	243, // 93: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	243, // 94: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	70,  // 95: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	245, // 96: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	244, // 97: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	52,  // 98: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	243, // 99: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	52,  // 100: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	246, // 101: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	247, // 102: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	112, // 103: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	120, // 104: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	228, // 105: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	123, // 106: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	125, // 107: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	124, // 108: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	130, // 109: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	71,  // 110: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	248, // 111: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	243, // 112: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	128, // 113: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	249, // 114: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	250, // 115: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	80,  // 116: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	135, // 117: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	136, // 118: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	139, // 119: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	139, // 120: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	80,  // 121: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	136, // 122: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	52,  // 123: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	160, // 124: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	161, // 125: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	161, // 126: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	244, // 127: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	251, // 128: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	172, // 129: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	173, // 130: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	229, // 131: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	178, // 132: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	192, // 133: flow.v1.History.rates:type_name -> flow.v1.Rates
-	181, // 134: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	52,  // 135: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	244, // 136: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	181, // 137: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	184, // 138: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	52,  // 139: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	244, // 140: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	185, // 141: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	190, // 142: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	191, // 143: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	230, // 144: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	195, // 145: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	198, // 146: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	252, // 147: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	202, // 148: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	253, // 149: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	254, // 150: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	255, // 151: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	214, // 152: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	216, // 153: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	248, // 154: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	219, // 155: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	219, // 156: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	53,  // 157: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	53,  // 158: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	55,  // 159: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	57,  // 160: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	61,  // 161: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	65,  // 162: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	68,  // 163: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	72,  // 164: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	73,  // 165: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	75,  // 166: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	94,  // 167: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	97,  // 168: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	100, // 169: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	76,  // 170: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	77,  // 171: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	81,  // 172: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	193, // 173: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	84,  // 174: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	85,  // 175: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	86,  // 176: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	89,  // 177: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	92,  // 178: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	129, // 179: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	131, // 180: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	133, // 181: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	137, // 182: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	0,   // 183: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	102, // 184: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	103, // 185: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	104, // 186: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	105, // 187: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	107, // 188: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	105, // 189: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	109, // 190: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	110, // 191: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	113, // 192: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	115, // 193: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	116, // 194: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	117, // 195: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	118, // 196: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	121, // 197: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	126, // 198: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	170, // 199: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	174, // 200: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	176, // 201: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	196, // 202: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	199, // 203: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	200, // 204: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	211, // 205: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	203, // 206: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	205, // 207: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	207, // 208: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	209, // 209: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	213, // 210: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	217, // 211: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	140, // 212: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	142, // 213: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	143, // 214: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	144, // 215: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	145, // 216: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	146, // 217: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	147, // 218: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	149, // 219: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	151, // 220: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	153, // 221: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	155, // 222: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	156, // 223: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	166, // 224: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	168, // 225: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	162, // 226: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	164, // 227: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	158, // 228: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	14,  // 229: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	15,  // 230: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	15,  // 231: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	16,  // 232: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	16,  // 233: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	17,  // 234: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	9,   // 235: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	6,   // 236: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	53,  // 237: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	11,  // 238: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	2,   // 239: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	4,   // 240: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	31,  // 241: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	34,  // 242: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	35,  // 243: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	37,  // 244: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	38,  // 245: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	39,  // 246: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	42,  // 247: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	43,  // 248: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	45,  // 249: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	47,  // 250: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	50,  // 251: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	23,  // 252: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	23,  // 253: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	28,  // 254: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	19,  // 255: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	186, // 256: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	188, // 257: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	179, // 258: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	182, // 259: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	182, // 260: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	80,  // 261: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	54,  // 262: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	56,  // 263: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	59,  // 264: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	63,  // 265: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	66,  // 266: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	69,  // 267: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	80,  // 268: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	74,  // 269: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	80,  // 270: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	96,  // 271: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	99,  // 272: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	101, // 273: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	80,  // 274: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	78,  // 275: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	82,  // 276: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	194, // 277: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	83,  // 278: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	83,  // 279: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	87,  // 280: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	90,  // 281: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	93,  // 282: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	130, // 283: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	132, // 284: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	134, // 285: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	138, // 286: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	1,   // 287: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	106, // 288: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	106, // 289: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	106, // 290: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	106, // 291: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	108, // 292: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	106, // 293: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	106, // 294: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	111, // 295: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	114, // 296: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	120, // 297: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	120, // 298: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	120, // 299: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	119, // 300: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	122, // 301: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	127, // 302: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	171, // 303: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	175, // 304: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	177, // 305: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	197, // 306: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	106, // 307: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	201, // 308: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	212, // 309: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	204, // 310: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	206, // 311: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	208, // 312: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	210, // 313: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	120, // 314: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	218, // 315: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	141, // 316: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	106, // 317: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	106, // 318: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	106, // 319: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	106, // 320: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	150, // 321: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	148, // 322: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	150, // 323: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	152, // 324: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	154, // 325: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	150, // 326: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	157, // 327: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	167, // 328: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	169, // 329: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	163, // 330: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	165, // 331: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	159, // 332: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	54,  // 333: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	80,  // 334: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	80,  // 335: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	80,  // 336: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	54,  // 337: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	18,  // 338: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	10,  // 339: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	7,   // 340: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	7,   // 341: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	12,  // 342: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	3,   // 343: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	5,   // 344: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	32,  // 345: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	33,  // 346: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	36,  // 347: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	40,  // 348: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	40,  // 349: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	40,  // 350: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	44,  // 351: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	44,  // 352: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	46,  // 353: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	48,  // 354: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	51,  // 355: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	24,  // 356: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	24,  // 357: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	29,  // 358: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	20,  // 359: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	187, // 360: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	189, // 361: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	180, // 362: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	183, // 363: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	183, // 364: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	261, // [261:365] is the sub-list for method output_type
-	157, // [157:261] is the sub-list for method input_type
-	157, // [157:157] is the sub-list for extension type_name
-	157, // [157:157] is the sub-list for extension extendee
-	0,   // [0:157] is the sub-list for field type_name
+	44,  // 20: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	235, // 21: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	41,  // 22: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	33,  // 23: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	45,  // 24: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	236, // 25: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	84,  // 26: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	237, // 27: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	238, // 28: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	238, // 29: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	84,  // 30: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	239, // 31: flow.v1.Recording.code:type_name -> flow.v1.Code
+	237, // 32: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	237, // 33: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	239, // 34: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	53,  // 35: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	240, // 36: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	230, // 37: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	241, // 38: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	56,  // 39: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	241, // 40: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	56,  // 41: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	62,  // 42: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	57,  // 43: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	59,  // 44: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	64,  // 45: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	242, // 46: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	56,  // 47: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	66,  // 48: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	68,  // 49: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	84,  // 50: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	242, // 51: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	71,  // 52: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	56,  // 53: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	57,  // 54: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	72,  // 55: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	84,  // 56: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	242, // 57: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	73,  // 58: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	75,  // 59: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	243, // 60: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	84,  // 61: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	56,  // 62: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	83,  // 63: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	242, // 64: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	244, // 65: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	245, // 66: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	246, // 67: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	56,  // 68: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	247, // 69: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	248, // 70: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	240, // 71: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	241, // 72: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	87,  // 73: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	84,  // 74: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	231, // 75: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	92,  // 76: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	242, // 77: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	95,  // 78: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	242, // 79: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	56,  // 80: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	99,  // 81: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	84,  // 82: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	56,  // 83: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	102, // 84: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	57,  // 85: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	84,  // 86: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	84,  // 87: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	249, // 88: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	250, // 89: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	249, // 90: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	250, // 91: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	250, // 92: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	56,  // 93: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	249, // 94: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	56,  // 95: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	249, // 96: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	249, // 97: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	74,  // 98: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	251, // 99: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	250, // 100: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	56,  // 101: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	249, // 102: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	56,  // 103: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	252, // 104: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	253, // 105: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	116, // 106: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	124, // 107: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	232, // 108: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	127, // 109: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	129, // 110: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	128, // 111: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	134, // 112: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	75,  // 113: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	254, // 114: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	249, // 115: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	132, // 116: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	255, // 117: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	256, // 118: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	84,  // 119: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	139, // 120: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	140, // 121: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	143, // 122: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	143, // 123: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	84,  // 124: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	140, // 125: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	56,  // 126: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	164, // 127: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	165, // 128: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	165, // 129: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	250, // 130: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	257, // 131: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	176, // 132: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	177, // 133: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	233, // 134: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	182, // 135: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	196, // 136: flow.v1.History.rates:type_name -> flow.v1.Rates
+	185, // 137: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	56,  // 138: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	250, // 139: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	185, // 140: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	188, // 141: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	56,  // 142: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	250, // 143: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	189, // 144: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	194, // 145: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	195, // 146: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	234, // 147: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	199, // 148: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	202, // 149: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	258, // 150: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	206, // 151: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	259, // 152: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	260, // 153: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	261, // 154: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	218, // 155: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	220, // 156: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	254, // 157: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	223, // 158: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	223, // 159: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	57,  // 160: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	57,  // 161: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	59,  // 162: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	61,  // 163: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	65,  // 164: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	69,  // 165: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	72,  // 166: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	76,  // 167: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	77,  // 168: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	79,  // 169: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	98,  // 170: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	101, // 171: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	104, // 172: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	80,  // 173: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	81,  // 174: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	85,  // 175: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	197, // 176: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	88,  // 177: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	89,  // 178: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	90,  // 179: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	93,  // 180: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	96,  // 181: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	133, // 182: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	135, // 183: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	137, // 184: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	141, // 185: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 186: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	106, // 187: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	107, // 188: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	108, // 189: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	109, // 190: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	111, // 191: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	109, // 192: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	113, // 193: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	114, // 194: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	117, // 195: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	119, // 196: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	120, // 197: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	121, // 198: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	122, // 199: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	125, // 200: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	130, // 201: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	174, // 202: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	178, // 203: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	180, // 204: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	200, // 205: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	203, // 206: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	204, // 207: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	215, // 208: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	207, // 209: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	209, // 210: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	211, // 211: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	213, // 212: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	217, // 213: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	221, // 214: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	144, // 215: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	146, // 216: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	147, // 217: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	148, // 218: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	149, // 219: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	150, // 220: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	151, // 221: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	153, // 222: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	155, // 223: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	157, // 224: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	159, // 225: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	160, // 226: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	170, // 227: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	172, // 228: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	166, // 229: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	168, // 230: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	162, // 231: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 232: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 233: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 234: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 235: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	16,  // 236: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	17,  // 237: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	9,   // 238: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 239: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	57,  // 240: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 241: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 242: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 243: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	31,  // 244: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	34,  // 245: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	35,  // 246: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	37,  // 247: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	38,  // 248: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	39,  // 249: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	42,  // 250: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	43,  // 251: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	46,  // 252: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	47,  // 253: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	49,  // 254: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	51,  // 255: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	54,  // 256: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	23,  // 257: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	23,  // 258: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	28,  // 259: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	19,  // 260: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	190, // 261: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	192, // 262: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	183, // 263: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	186, // 264: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	186, // 265: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	84,  // 266: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	58,  // 267: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	60,  // 268: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	63,  // 269: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	67,  // 270: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	70,  // 271: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	73,  // 272: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	84,  // 273: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	78,  // 274: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	84,  // 275: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	100, // 276: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	103, // 277: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	105, // 278: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	84,  // 279: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	82,  // 280: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	86,  // 281: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	198, // 282: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	87,  // 283: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	87,  // 284: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	91,  // 285: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	94,  // 286: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	97,  // 287: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	134, // 288: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	136, // 289: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	138, // 290: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	142, // 291: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 292: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	110, // 293: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	110, // 294: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	110, // 295: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	110, // 296: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	112, // 297: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	110, // 298: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	110, // 299: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	115, // 300: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	118, // 301: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	124, // 302: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	124, // 303: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	124, // 304: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	123, // 305: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	126, // 306: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	131, // 307: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	175, // 308: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	179, // 309: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	181, // 310: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	201, // 311: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	110, // 312: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	205, // 313: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	216, // 314: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	208, // 315: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	210, // 316: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	212, // 317: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	214, // 318: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	124, // 319: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	222, // 320: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	145, // 321: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	110, // 322: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	110, // 323: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	110, // 324: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	110, // 325: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	154, // 326: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	152, // 327: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	154, // 328: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	156, // 329: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	158, // 330: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	154, // 331: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	161, // 332: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	171, // 333: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	173, // 334: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	167, // 335: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	169, // 336: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	163, // 337: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	58,  // 338: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	84,  // 339: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	84,  // 340: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	84,  // 341: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	58,  // 342: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	18,  // 343: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	10,  // 344: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 345: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 346: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 347: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 348: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 349: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	32,  // 350: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	33,  // 351: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	36,  // 352: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	44,  // 353: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	262, // 354: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	40,  // 355: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	44,  // 356: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	44,  // 357: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	48,  // 358: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	48,  // 359: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	50,  // 360: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	52,  // 361: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	55,  // 362: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	24,  // 363: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	24,  // 364: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	29,  // 365: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	20,  // 366: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	191, // 367: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	193, // 368: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	184, // 369: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	187, // 370: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	187, // 371: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	266, // [266:372] is the sub-list for method output_type
+	160, // [160:266] is the sub-list for method input_type
+	160, // [160:160] is the sub-list for extension type_name
+	160, // [160:160] is the sub-list for extension extendee
+	0,   // [0:160] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -19131,22 +19426,22 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[17].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[31].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[34].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[38].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[39].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[53].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[65].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[80].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[103].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[115].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[123].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[177].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[42].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[43].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[57].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[69].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[84].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[107].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[119].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[127].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[181].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   231,
+			NumMessages:   235,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

@@ -206,6 +206,9 @@ func appendComplete(b []byte, m *Complete) []byte {
 		b = wire.Element(b, 220, m.Artifacts)
 	}
 	b = wire.Flag(b, 290, m.Outdated)
+	if len(m.SeenEntries) > 0 {
+		b = wire.Element(b, 310, m.SeenEntries)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -338,6 +341,12 @@ func appendChanges(b []byte, m *Changes) []byte {
 	if m.LoadTime != 0 {
 		b = wire.Number(b, 291, m.LoadTime)
 	}
+	for _, e := range m.Maps {
+		b = appendIn(b, 310, e, appendMapWrites)
+	}
+	if len(m.Notifications) > 0 {
+		b = wire.Each(b, 311, m.Notifications)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -380,7 +389,13 @@ func validChanges(m *Changes) bool {
 			return false
 		}
 	}
+	for _, e := range m.Maps {
+		if !validMapWrites(e) {
+			return false
+		}
+	}
 	return (m.ContinueAsNew == nil || validArguments(m.ContinueAsNew)) &&
+		wire.Valid(m.Notifications...) &&
 		wire.Valid(m.GetRuntime(), m.GetLine(), m.GetBase())
 }
 
@@ -486,6 +501,45 @@ func validReminder(m *Reminder) bool {
 		return true
 	}
 	return wire.Valid(m.GetMethod())
+}
+
+func appendMapWrites(b []byte, m *MapWrites) []byte {
+	if len(m.Map) > 0 {
+		b = wire.Element(b, 1, m.Map)
+	}
+	for _, e := range m.Entries {
+		b = appendIn(b, 2, e, appendMapEntry)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validMapWrites(m *MapWrites) bool {
+	if m == nil {
+		return true
+	}
+	for _, e := range m.Entries {
+		if !validMapEntry(e) {
+			return false
+		}
+	}
+	return wire.Valid(m.GetMap())
+}
+
+func appendMapEntry(b []byte, m *MapEntry) []byte {
+	if len(m.Key) > 0 {
+		b = wire.Element(b, 1, m.Key)
+	}
+	if len(m.Value) > 0 {
+		b = wire.Element(b, 2, m.Value)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validMapEntry(m *MapEntry) bool {
+	if m == nil {
+		return true
+	}
+	return wire.Valid(m.GetKey(), m.GetValue())
 }
 
 func appendAwaited(b []byte, m *Awaited) []byte {
@@ -872,6 +926,9 @@ func appendCall(b []byte, m *Call) []byte {
 		b = wire.Element(b, 291, m.After)
 	}
 	b = wire.Flag(b, 292, m.LeftHome)
+	if len(m.SeenEntries) > 0 {
+		b = wire.Element(b, 310, m.SeenEntries)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1621,6 +1678,9 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 		b = wire.Element(b, 291, m.After)
 	}
 	b = wire.Flag(b, 292, m.LeftHome)
+	if len(m.SeenEntries) > 0 {
+		b = wire.Element(b, 310, m.SeenEntries)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1784,6 +1844,8 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 			m.Artifacts = r.bytes()
 		case 290<<3 | number:
 			m.Outdated = r.varint() != 0
+		case 310<<3 | text:
+			m.SeenEntries = r.bytes()
 		default:
 			r.bad = true
 		}
@@ -2116,6 +2178,8 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.After = r.string()
 		case 292<<3 | number:
 			m.LeftHome = r.varint() != 0
+		case 310<<3 | text:
+			m.SeenEntries = r.bytes()
 		default:
 			r.bad = true
 		}

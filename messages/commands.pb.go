@@ -1061,6 +1061,7 @@ type Call struct {
 	Policy        *StepPolicy            `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`                                     // overrides the socket's settings; read it with Call.Overrides
 	Blocking      bool                   `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                                // see Enqueue.blocking
 	SeenState     []byte                 `protobuf:"bytes,260,opt,name=seen_state,json=seenState,proto3" json:"seen_state,omitempty"`              // of a failed method: the actor's state, or null if it had none; may be a reference
+	SeenEntries   []byte                 `protobuf:"bytes,310,opt,name=seen_entries,json=seenEntries,proto3" json:"seen_entries,omitempty"`        // of a failed method: as in its last Complete; may be a reference
 	Asked         []byte                 `protobuf:"bytes,150,opt,name=asked,proto3" json:"asked,omitempty"`                                       // of an ask: the durable call that is to reply
 	RunAhead      bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                // the actor's next method could start before the last attempt was committed
 	After         string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                                       // while the call runs ahead: the attempt that it follows, as CALL/ATTEMPT
@@ -1627,6 +1628,13 @@ func (x *Call) GetBlocking() bool {
 func (x *Call) GetSeenState() []byte {
 	if x != nil {
 		return x.SeenState
+	}
+	return nil
+}
+
+func (x *Call) GetSeenEntries() []byte {
+	if x != nil {
+		return x.SeenEntries
 	}
 	return nil
 }
@@ -5335,13 +5343,14 @@ type Complete struct {
 	Jitter        uint32                 `protobuf:"varint,9,opt,name=jitter,proto3" json:"jitter,omitempty"`    // chosen by the proposer: 0 to 999 thousandths of the retry delay
 	Started       int64                  `protobuf:"varint,10,opt,name=started,proto3" json:"started,omitempty"` // worker's clock: how long it ran
 	Ended         int64                  `protobuf:"varint,11,opt,name=ended,proto3" json:"ended,omitempty"`
-	Output        []byte                 `protobuf:"bytes,13,opt,name=output,proto3" json:"output,omitempty"`        // JSON object that it put into its argument output; empty: none
-	Routed        []*NamedValue          `protobuf:"bytes,56,rep,name=routed,proto3" json:"routed,omitempty"`        // what the function sent to plugs by their names, sorted; none: it did not route
-	Workflow      []byte                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`    // StartWorkflow, encoded: the function answered with a workflow, in place of a result
-	Changes       *Changes               `protobuf:"bytes,80,opt,name=changes,proto3" json:"changes,omitempty"`      // of a method or a turn
-	Outdated      bool                   `protobuf:"varint,290,opt,name=outdated,proto3" json:"outdated,omitempty"`  // with RELEASED: a read-only method needs the state that its slot has written since
-	Progress      *Progress              `protobuf:"bytes,110,opt,name=progress,proto3" json:"progress,omitempty"`   // the last report, if it has a message or data
-	Artifacts     []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"` // a JSON object that maps names to stored handles
+	Output        []byte                 `protobuf:"bytes,13,opt,name=output,proto3" json:"output,omitempty"`                               // JSON object that it put into its argument output; empty: none
+	Routed        []*NamedValue          `protobuf:"bytes,56,rep,name=routed,proto3" json:"routed,omitempty"`                               // what the function sent to plugs by their names, sorted; none: it did not route
+	Workflow      []byte                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`                           // StartWorkflow, encoded: the function answered with a workflow, in place of a result
+	Changes       *Changes               `protobuf:"bytes,80,opt,name=changes,proto3" json:"changes,omitempty"`                             // of a method or a turn
+	Outdated      bool                   `protobuf:"varint,290,opt,name=outdated,proto3" json:"outdated,omitempty"`                         // with RELEASED: a read-only method needs the state that its slot has written since
+	Progress      *Progress              `protobuf:"bytes,110,opt,name=progress,proto3" json:"progress,omitempty"`                          // the last report, if it has a message or data
+	Artifacts     []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`                        // a JSON object that maps names to stored handles
+	SeenEntries   []byte                 `protobuf:"bytes,310,opt,name=seen_entries,json=seenEntries,proto3" json:"seen_entries,omitempty"` // of a method that failed: its reads of stored maps, as a JSON list of MapRead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5498,6 +5507,13 @@ func (x *Complete) GetProgress() *Progress {
 func (x *Complete) GetArtifacts() []byte {
 	if x != nil {
 		return x.Artifacts
+	}
+	return nil
+}
+
+func (x *Complete) GetSeenEntries() []byte {
+	if x != nil {
+		return x.SeenEntries
 	}
 	return nil
 }
@@ -8836,13 +8852,15 @@ func (x *RemoveClass) GetClass() string {
 // with the outcome OK. A turn's requests count with every outcome that its function chose, and its
 // state and reminders only with OK.
 type Changes struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	Base        *string                `protobuf:"bytes,290,opt,name=base,proto3,oneof" json:"base,omitempty"`                    // of a method that ran ahead: the tag of the state that it started from
-	LoadTime    int64                  `protobuf:"varint,291,opt,name=load_time,json=loadTime,proto3" json:"load_time,omitempty"` // milliseconds that the actor's constructor took; 0 if it is not reported
-	Requests    []*Request             `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"`
-	State       []byte                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`                                 // the actor's new state, a JSON object; empty: unchanged
-	DeleteState bool                   `protobuf:"varint,3,opt,name=delete_state,json=deleteState,proto3" json:"delete_state,omitempty"` // delete the state and the reminders before the rest is applied
-	Reminders   []*Reminder            `protobuf:"bytes,4,rep,name=reminders,proto3" json:"reminders,omitempty"`                         // at most one for each method
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Base          *string                `protobuf:"bytes,290,opt,name=base,proto3,oneof" json:"base,omitempty"`                    // of a method that ran ahead: the tag of the state that it started from
+	LoadTime      int64                  `protobuf:"varint,291,opt,name=load_time,json=loadTime,proto3" json:"load_time,omitempty"` // milliseconds that the actor's constructor took; 0 if it is not reported
+	Requests      []*Request             `protobuf:"bytes,1,rep,name=requests,proto3" json:"requests,omitempty"`
+	State         []byte                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`                                 // the actor's new state, a JSON object; empty: unchanged
+	DeleteState   bool                   `protobuf:"varint,3,opt,name=delete_state,json=deleteState,proto3" json:"delete_state,omitempty"` // delete the state and the reminders before the rest is applied
+	Reminders     []*Reminder            `protobuf:"bytes,4,rep,name=reminders,proto3" json:"reminders,omitempty"`                         // at most one for each method
+	Maps          []*MapWrites           `protobuf:"bytes,310,rep,name=maps,proto3" json:"maps,omitempty"`                                 // at most one for each map; state is then required
+	Notifications []string               `protobuf:"bytes,311,rep,name=notifications,proto3" json:"notifications,omitempty"`               // JSON; state is required if the actor has none
 	// The remaining fields belong to turns.
 	Deadline      int64         `protobuf:"varint,10,opt,name=deadline,proto3" json:"deadline,omitempty"`                                 // when the function's first timer fires, in microseconds; 0: it has none
 	Awaits        []*Awaited    `protobuf:"bytes,11,rep,name=awaits,proto3" json:"awaits,omitempty"`                                      // one for each open wait for an event; path is its source line
@@ -8929,6 +8947,20 @@ func (x *Changes) GetDeleteState() bool {
 func (x *Changes) GetReminders() []*Reminder {
 	if x != nil {
 		return x.Reminders
+	}
+	return nil
+}
+
+func (x *Changes) GetMaps() []*MapWrites {
+	if x != nil {
+		return x.Maps
+	}
+	return nil
+}
+
+func (x *Changes) GetNotifications() []string {
+	if x != nil {
+		return x.Notifications
 	}
 	return nil
 }
@@ -13713,13 +13745,15 @@ type Start struct {
 	Code          *Code                  `protobuf:"bytes,17,opt,name=code,proto3" json:"code,omitempty"`                       // of the commit, if it is not the one that the processor runs today
 	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                     // as of the call
 	Kind          FunctionKind           `protobuf:"varint,80,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
-	ActorId       string                 `protobuf:"bytes,81,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`    // of a method
-	State         []byte                 `protobuf:"bytes,82,opt,name=state,proto3" json:"state,omitempty"`                       // of a method: the actor's committed state; empty: it has none
-	StateTag      string                 `protobuf:"bytes,83,opt,name=state_tag,json=stateTag,proto3" json:"state_tag,omitempty"` // identifies that state; empty: it has none
-	Checkpoint    []byte                 `protobuf:"bytes,84,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`             // the last checkpoint, as JSON; empty: there is none
-	Turn          *TurnStart             `protobuf:"bytes,85,opt,name=turn,proto3" json:"turn,omitempty"`                         // of a durable call
-	StateId       []byte                 `protobuf:"bytes,86,opt,name=state_id,json=stateId,proto3" json:"state_id,omitempty"`    // replaces the call's ID in the handles of the state's blobs; empty: it has none
-	Tries         uint32                 `protobuf:"varint,110,opt,name=tries,proto3" json:"tries,omitempty"`                     // this and the next two are the call's counts of earlier attempts
+	ActorId       string                 `protobuf:"bytes,81,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`               // of a method
+	State         []byte                 `protobuf:"bytes,82,opt,name=state,proto3" json:"state,omitempty"`                                  // of a method: the actor's committed state; empty: it has none
+	StateTag      string                 `protobuf:"bytes,83,opt,name=state_tag,json=stateTag,proto3" json:"state_tag,omitempty"`            // identifies that state; empty: it has none
+	Checkpoint    []byte                 `protobuf:"bytes,84,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`                        // the last checkpoint, as JSON; empty: there is none
+	Turn          *TurnStart             `protobuf:"bytes,85,opt,name=turn,proto3" json:"turn,omitempty"`                                    // of a durable call
+	StateId       []byte                 `protobuf:"bytes,86,opt,name=state_id,json=stateId,proto3" json:"state_id,omitempty"`               // replaces the call's ID in the handles of the state's blobs; empty: it has none
+	Maps          []*MapInfo             `protobuf:"bytes,310,rep,name=maps,proto3" json:"maps,omitempty"`                                   // of a method: the actor's stored maps
+	CommitsMaps   bool                   `protobuf:"varint,311,opt,name=commits_maps,json=commitsMaps,proto3" json:"commits_maps,omitempty"` // of a method: the partition has reached LevelStoredMaps
+	Tries         uint32                 `protobuf:"varint,110,opt,name=tries,proto3" json:"tries,omitempty"`                                // this and the next two are the call's counts of earlier attempts
 	Crashes       uint32                 `protobuf:"varint,111,opt,name=crashes,proto3" json:"crashes,omitempty"`
 	Lost          uint32                 `protobuf:"varint,112,opt,name=lost,proto3" json:"lost,omitempty"`
 	MaxRetries    uint32                 `protobuf:"varint,113,opt,name=max_retries,json=maxRetries,proto3" json:"max_retries,omitempty"` // the retries that the call's settings allow
@@ -13936,6 +13970,20 @@ func (x *Start) GetStateId() []byte {
 	return nil
 }
 
+func (x *Start) GetMaps() []*MapInfo {
+	if x != nil {
+		return x.Maps
+	}
+	return nil
+}
+
+func (x *Start) GetCommitsMaps() bool {
+	if x != nil {
+		return x.CommitsMaps
+	}
+	return false
+}
+
 func (x *Start) GetTries() uint32 {
 	if x != nil {
 		return x.Tries
@@ -14061,6 +14109,378 @@ func (x *Abort) GetAttempt() uint32 {
 	return 0
 }
 
+// MapWrites changes one of an actor's stored maps, and creates the map if necessary.
+type MapWrites struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Map           string                 `protobuf:"bytes,1,opt,name=map,proto3" json:"map,omitempty"`
+	Entries       []*MapEntry            `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"` // an empty value deletes its key
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapWrites) Reset() {
+	*x = MapWrites{}
+	mi := &file_messages_commands_proto_msgTypes[148]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapWrites) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapWrites) ProtoMessage() {}
+
+func (x *MapWrites) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[148]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
+func (*MapWrites) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+}
+
+func (x *MapWrites) GetMap() string {
+	if x != nil {
+		return x.Map
+	}
+	return ""
+}
+
+func (x *MapWrites) GetEntries() []*MapEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+// An entry of an actor's stored map.
+type MapEntry struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The key as JSON: a string, an integer, or a list of them.
+	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	// The value as JSON.
+	Value         string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapEntry) Reset() {
+	*x = MapEntry{}
+	mi := &file_messages_commands_proto_msgTypes[149]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapEntry) ProtoMessage() {}
+
+func (x *MapEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[149]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
+func (*MapEntry) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+}
+
+func (x *MapEntry) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *MapEntry) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+// The size of an actor's stored map.
+type MapInfo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of the attribute.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The number of entries.
+	Entries int64 `protobuf:"varint,2,opt,name=entries,proto3" json:"entries,omitempty"`
+	// The size of all keys and values, in bytes.
+	Size          int64 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapInfo) Reset() {
+	*x = MapInfo{}
+	mi := &file_messages_commands_proto_msgTypes[150]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapInfo) ProtoMessage() {}
+
+func (x *MapInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[150]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
+func (*MapInfo) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+}
+
+func (x *MapInfo) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *MapInfo) GetEntries() int64 {
+	if x != nil {
+		return x.Entries
+	}
+	return 0
+}
+
+func (x *MapInfo) GetSize() int64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+// A selection of a stored map's entries. All keys are JSON, and an empty one sets no condition.
+type MapRange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The map's name.
+	Map string `protobuf:"bytes,1,opt,name=map,proto3" json:"map,omitempty"`
+	// Selects only the entry with this key.
+	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	// Selects the keys that are greater than or equal to this one.
+	Start string `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
+	// Selects the keys that are less than this one.
+	Stop string `protobuf:"bytes,4,opt,name=stop,proto3" json:"stop,omitempty"`
+	// The last key of the previous page.
+	After string `protobuf:"bytes,5,opt,name=after,proto3" json:"after,omitempty"`
+	// If true, the greatest key is first.
+	Reverse bool `protobuf:"varint,6,opt,name=reverse,proto3" json:"reverse,omitempty"`
+	// The page size. The default and maximum are 1,000.
+	Limit         int32 `protobuf:"varint,7,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapRange) Reset() {
+	*x = MapRange{}
+	mi := &file_messages_commands_proto_msgTypes[151]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapRange) ProtoMessage() {}
+
+func (x *MapRange) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[151]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
+func (*MapRange) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+}
+
+func (x *MapRange) GetMap() string {
+	if x != nil {
+		return x.Map
+	}
+	return ""
+}
+
+func (x *MapRange) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *MapRange) GetStart() string {
+	if x != nil {
+		return x.Start
+	}
+	return ""
+}
+
+func (x *MapRange) GetStop() string {
+	if x != nil {
+		return x.Stop
+	}
+	return ""
+}
+
+func (x *MapRange) GetAfter() string {
+	if x != nil {
+		return x.After
+	}
+	return ""
+}
+
+func (x *MapRange) GetReverse() bool {
+	if x != nil {
+		return x.Reverse
+	}
+	return false
+}
+
+func (x *MapRange) GetLimit() int32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+// A page of a stored map's entries.
+type MapPage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The entries, up to about 256 KiB.
+	Entries []*MapEntry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	// Whether the range has more entries.
+	More          bool `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapPage) Reset() {
+	*x = MapPage{}
+	mi := &file_messages_commands_proto_msgTypes[152]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapPage) ProtoMessage() {}
+
+func (x *MapPage) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[152]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
+func (*MapPage) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+}
+
+func (x *MapPage) GetEntries() []*MapEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *MapPage) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+// Notified reports that an actor's notifications were extended or deleted.
+type Notified struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Actor         []byte                 `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"` // as Start.state_id
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Notified) Reset() {
+	*x = Notified{}
+	mi := &file_messages_commands_proto_msgTypes[153]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Notified) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Notified) ProtoMessage() {}
+
+func (x *Notified) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[153]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Notified.ProtoReflect.Descriptor instead.
+func (*Notified) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+}
+
+func (x *Notified) GetActor() []byte {
+	if x != nil {
+		return x.Actor
+	}
+	return nil
+}
+
 // ItemsAdded reports that a call has new items.
 type ItemsAdded struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -14071,7 +14491,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14083,7 +14503,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14096,7 +14516,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -14116,7 +14536,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14128,7 +14548,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14141,7 +14561,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -14160,7 +14580,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14172,7 +14592,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14185,7 +14605,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -14198,7 +14618,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14210,7 +14630,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14223,7 +14643,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -14249,7 +14669,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14261,7 +14681,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14274,7 +14694,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -14325,7 +14745,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14337,7 +14757,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14350,7 +14770,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *AppSocket) GetName() string {
@@ -14384,7 +14804,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14396,7 +14816,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14409,7 +14829,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -14453,7 +14873,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14465,7 +14885,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14478,7 +14898,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -14527,7 +14947,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14539,7 +14959,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14552,7 +14972,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -14629,7 +15049,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14641,7 +15061,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14654,7 +15074,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -14683,7 +15103,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14695,7 +15115,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14708,7 +15128,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -14728,7 +15148,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14740,7 +15160,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14753,7 +15173,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -14776,7 +15196,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14788,7 +15208,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14801,7 +15221,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -14844,7 +15264,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14856,7 +15276,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14869,7 +15289,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -14931,7 +15351,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xbe\x11\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xe2\x11\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -15020,7 +15440,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12\x1b\n" +
 	"\bblocking\x18\x82\x01 \x01(\bR\bblocking\x12\x1e\n" +
 	"\n" +
-	"seen_state\x18\x84\x02 \x01(\fR\tseenState\x12\x15\n" +
+	"seen_state\x18\x84\x02 \x01(\fR\tseenState\x12\"\n" +
+	"\fseen_entries\x18\xb6\x02 \x01(\fR\vseenEntries\x12\x15\n" +
 	"\x05asked\x18\x96\x01 \x01(\fR\x05asked\x12\x1c\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x15\n" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
@@ -15363,7 +15784,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
-	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xbc\x04\n" +
+	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xe0\x04\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -15383,7 +15804,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\achanges\x18P \x01(\v2\x10.flow.v1.ChangesR\achanges\x12\x1b\n" +
 	"\boutdated\x18\xa2\x02 \x01(\bR\boutdated\x12-\n" +
 	"\bprogress\x18n \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1d\n" +
-	"\tartifacts\x18\xdc\x01 \x01(\fR\tartifacts:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
+	"\tartifacts\x18\xdc\x01 \x01(\fR\tartifacts\x12\"\n" +
+	"\fseen_entries\x18\xb6\x02 \x01(\fR\vseenEntries:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
 	"\rCompleteBatch\x12/\n" +
 	"\tcompletes\x18\x01 \x03(\v2\x11.flow.v1.CompleteR\tcompletes:\f\x8a\xb5\x18\b\b\r\x10\x01\x18\x00 \x01\"X\n" +
 	"\x06Cancel\x12\x12\n" +
@@ -15687,14 +16109,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\v_expect_tag\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xa7\x05\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xf7\x05\n" +
 	"\aChanges\x12\x18\n" +
 	"\x04base\x18\xa2\x02 \x01(\tH\x00R\x04base\x88\x01\x01\x12\x1c\n" +
 	"\tload_time\x18\xa3\x02 \x01(\x03R\bloadTime\x12,\n" +
 	"\brequests\x18\x01 \x03(\v2\x10.flow.v1.RequestR\brequests\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\fR\x05state\x12!\n" +
 	"\fdelete_state\x18\x03 \x01(\bR\vdeleteState\x12/\n" +
-	"\treminders\x18\x04 \x03(\v2\x11.flow.v1.ReminderR\treminders\x12\x1a\n" +
+	"\treminders\x18\x04 \x03(\v2\x11.flow.v1.ReminderR\treminders\x12'\n" +
+	"\x04maps\x18\xb6\x02 \x03(\v2\x12.flow.v1.MapWritesR\x04maps\x12%\n" +
+	"\rnotifications\x18\xb7\x02 \x03(\tR\rnotifications\x12\x1a\n" +
 	"\bdeadline\x18\n" +
 	" \x01(\x03R\bdeadline\x12(\n" +
 	"\x06awaits\x18\v \x03(\v2\x10.flow.v1.AwaitedR\x06awaits\x12\x12\n" +
@@ -16099,7 +16523,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\bR\amessage\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x16\n" +
 	"\x06before\x18\x06 \x01(\tR\x06before\x12\x14\n" +
-	"\x05place\x18\a \x01(\x04R\x05place\"\xbb\a\n" +
+	"\x05place\x18\a \x01(\x04R\x05place\"\x86\b\n" +
 	"\x05Start\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -16129,7 +16553,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"checkpoint\x18T \x01(\fR\n" +
 	"checkpoint\x12&\n" +
 	"\x04turn\x18U \x01(\v2\x12.flow.v1.TurnStartR\x04turn\x12\x19\n" +
-	"\bstate_id\x18V \x01(\fR\astateId\x12\x14\n" +
+	"\bstate_id\x18V \x01(\fR\astateId\x12%\n" +
+	"\x04maps\x18\xb6\x02 \x03(\v2\x10.flow.v1.MapInfoR\x04maps\x12\"\n" +
+	"\fcommits_maps\x18\xb7\x02 \x01(\bR\vcommitsMaps\x12\x14\n" +
 	"\x05tries\x18n \x01(\rR\x05tries\x12\x18\n" +
 	"\acrashes\x18o \x01(\rR\acrashes\x12\x12\n" +
 	"\x04lost\x18p \x01(\rR\x04lost\x12\x1f\n" +
@@ -16143,7 +16569,30 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\fR\x04call\x12\x18\n" +
-	"\aattempt\x18\x04 \x01(\rR\aattempt:\x04\x90\xb5\x18\x01\"&\n" +
+	"\aattempt\x18\x04 \x01(\rR\aattempt:\x04\x90\xb5\x18\x01\"J\n" +
+	"\tMapWrites\x12\x10\n" +
+	"\x03map\x18\x01 \x01(\tR\x03map\x12+\n" +
+	"\aentries\x18\x02 \x03(\v2\x11.flow.v1.MapEntryR\aentries\"2\n" +
+	"\bMapEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\"K\n" +
+	"\aMapInfo\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\aentries\x18\x02 \x01(\x03R\aentries\x12\x12\n" +
+	"\x04size\x18\x03 \x01(\x03R\x04size\"\x9e\x01\n" +
+	"\bMapRange\x12\x10\n" +
+	"\x03map\x18\x01 \x01(\tR\x03map\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
+	"\x05start\x18\x03 \x01(\tR\x05start\x12\x12\n" +
+	"\x04stop\x18\x04 \x01(\tR\x04stop\x12\x14\n" +
+	"\x05after\x18\x05 \x01(\tR\x05after\x12\x18\n" +
+	"\areverse\x18\x06 \x01(\bR\areverse\x12\x14\n" +
+	"\x05limit\x18\a \x01(\x05R\x05limit\"J\n" +
+	"\aMapPage\x12+\n" +
+	"\aentries\x18\x01 \x03(\v2\x11.flow.v1.MapEntryR\aentries\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"&\n" +
+	"\bNotified\x12\x14\n" +
+	"\x05actor\x18\x01 \x01(\fR\x05actor:\x04\x90\xb5\x18\x01\"&\n" +
 	"\n" +
 	"ItemsAdded\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call:\x04\x90\xb5\x18\x01\"?\n" +
@@ -16299,7 +16748,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 163)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 169)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),             // 0: flow.v1.CallState
 	(Hold)(0),                  // 1: flow.v1.Hold
@@ -16459,31 +16908,37 @@ var file_messages_commands_proto_goTypes = []any{
 	(*DeadLetter)(nil),         // 155: flow.v1.DeadLetter
 	(*Start)(nil),              // 156: flow.v1.Start
 	(*Abort)(nil),              // 157: flow.v1.Abort
-	(*ItemsAdded)(nil),         // 158: flow.v1.ItemsAdded
-	(*Scheduled)(nil),          // 159: flow.v1.Scheduled
-	(*ScheduleDue)(nil),        // 160: flow.v1.ScheduleDue
-	(*Ended)(nil),              // 161: flow.v1.Ended
-	(*Manifest)(nil),           // 162: flow.v1.Manifest
-	(*AppSocket)(nil),          // 163: flow.v1.AppSocket
-	(*Progress)(nil),           // 164: flow.v1.Progress
-	(*BlobPlacement)(nil),      // 165: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),         // 166: flow.v1.BlobRecord
-	(*BlobRecords)(nil),        // 167: flow.v1.BlobRecords
-	(*PutBlobs)(nil),           // 168: flow.v1.PutBlobs
-	(*SealBlobs)(nil),          // 169: flow.v1.SealBlobs
-	(*SetUpload)(nil),          // 170: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),         // 171: flow.v1.LeaseBlobs
-	nil,                        // 172: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),          // 173: flow.v1.FunctionKind
-	(*Code)(nil),               // 174: flow.v1.Code
-	(*Object)(nil),             // 175: flow.v1.Object
-	(*Setting)(nil),            // 176: flow.v1.Setting
-	(*Webhook)(nil),            // 177: flow.v1.Webhook
-	(ArgumentKind)(0),          // 178: flow.v1.ArgumentKind
-	(Kind)(0),                  // 179: flow.v1.Kind
-	(*StoredCommit)(nil),       // 180: flow.v1.StoredCommit
-	(*Socket)(nil),             // 181: flow.v1.Socket
-	(*BackupStatus)(nil),       // 182: flow.v1.BackupStatus
+	(*MapWrites)(nil),          // 158: flow.v1.MapWrites
+	(*MapEntry)(nil),           // 159: flow.v1.MapEntry
+	(*MapInfo)(nil),            // 160: flow.v1.MapInfo
+	(*MapRange)(nil),           // 161: flow.v1.MapRange
+	(*MapPage)(nil),            // 162: flow.v1.MapPage
+	(*Notified)(nil),           // 163: flow.v1.Notified
+	(*ItemsAdded)(nil),         // 164: flow.v1.ItemsAdded
+	(*Scheduled)(nil),          // 165: flow.v1.Scheduled
+	(*ScheduleDue)(nil),        // 166: flow.v1.ScheduleDue
+	(*Ended)(nil),              // 167: flow.v1.Ended
+	(*Manifest)(nil),           // 168: flow.v1.Manifest
+	(*AppSocket)(nil),          // 169: flow.v1.AppSocket
+	(*Progress)(nil),           // 170: flow.v1.Progress
+	(*BlobPlacement)(nil),      // 171: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),         // 172: flow.v1.BlobRecord
+	(*BlobRecords)(nil),        // 173: flow.v1.BlobRecords
+	(*PutBlobs)(nil),           // 174: flow.v1.PutBlobs
+	(*SealBlobs)(nil),          // 175: flow.v1.SealBlobs
+	(*SetUpload)(nil),          // 176: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),         // 177: flow.v1.LeaseBlobs
+	nil,                        // 178: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),          // 179: flow.v1.FunctionKind
+	(*Code)(nil),               // 180: flow.v1.Code
+	(*Object)(nil),             // 181: flow.v1.Object
+	(*Setting)(nil),            // 182: flow.v1.Setting
+	(*Webhook)(nil),            // 183: flow.v1.Webhook
+	(ArgumentKind)(0),          // 184: flow.v1.ArgumentKind
+	(Kind)(0),                  // 185: flow.v1.Kind
+	(*StoredCommit)(nil),       // 186: flow.v1.StoredCommit
+	(*Socket)(nil),             // 187: flow.v1.Socket
+	(*BackupStatus)(nil),       // 188: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	11,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -16497,8 +16952,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	20,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	38,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	173, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	164, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	179, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	170, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	19,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	19,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	18,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -16542,17 +16997,17 @@ var file_messages_commands_proto_depIdxs = []int32{
 	12,  // 53: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	11,  // 54: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
 	97,  // 55: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	164, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	170, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	57,  // 57: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	174, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	180, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	64,  // 59: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	174, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	180, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	79,  // 61: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	80,  // 62: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
 	119, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	78,  // 64: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	67,  // 65: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	173, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	179, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	93,  // 67: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	67,  // 68: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	69,  // 69: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -16573,113 +17028,117 @@ var file_messages_commands_proto_depIdxs = []int32{
 	91,  // 84: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
 	101, // 85: flow.v1.Changes.requests:type_name -> flow.v1.Request
 	100, // 86: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	20,  // 87: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	10,  // 88: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	99,  // 89: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	99,  // 90: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	99,  // 91: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	98,  // 92: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	12,  // 93: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	6,   // 94: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	10,  // 95: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	19,  // 96: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	12,  // 97: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	22,  // 98: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	15,  // 99: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	7,   // 100: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 101: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	12,  // 102: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	104, // 103: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	101, // 104: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	105, // 105: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	105, // 106: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	107, // 107: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	173, // 108: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	22,  // 109: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	111, // 110: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	172, // 111: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	111, // 112: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	175, // 113: flow.v1.Create.object:type_name -> flow.v1.Object
-	118, // 114: flow.v1.Create.functions:type_name -> flow.v1.Function
-	163, // 115: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	117, // 116: flow.v1.Create.by:type_name -> flow.v1.By
-	119, // 117: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	173, // 118: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	176, // 119: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	177, // 120: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	178, // 121: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	179, // 122: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	175, // 123: flow.v1.Update.object:type_name -> flow.v1.Object
-	118, // 124: flow.v1.Update.functions:type_name -> flow.v1.Function
-	163, // 125: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	117, // 126: flow.v1.Update.by:type_name -> flow.v1.By
-	127, // 127: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	179, // 128: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	117, // 129: flow.v1.Delete.by:type_name -> flow.v1.By
-	180, // 130: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	117, // 131: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	117, // 132: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	117, // 133: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	179, // 134: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	117, // 135: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	145, // 136: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	181, // 137: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	181, // 138: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	127, // 139: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	117, // 140: flow.v1.Rollback.by:type_name -> flow.v1.By
-	131, // 141: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	136, // 142: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	117, // 143: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	134, // 144: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	135, // 145: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	116, // 146: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	120, // 147: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	121, // 148: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	138, // 149: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	175, // 150: flow.v1.Report.workers:type_name -> flow.v1.Object
-	162, // 151: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	143, // 152: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	182, // 153: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	143, // 154: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	8,   // 155: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	146, // 156: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	145, // 157: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	150, // 158: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	151, // 159: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	153, // 160: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	154, // 161: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	148, // 162: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	149, // 163: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	77,  // 164: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	167, // 165: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	147, // 166: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 167: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	175, // 168: flow.v1.Changed.object:type_name -> flow.v1.Object
-	152, // 169: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	175, // 170: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 171: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	14,  // 172: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	14,  // 173: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	10,  // 174: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	9,   // 175: flow.v1.Start.again:type_name -> flow.v1.Again
-	174, // 176: flow.v1.Start.code:type_name -> flow.v1.Code
-	173, // 177: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	106, // 178: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	68,  // 179: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	14,  // 180: flow.v1.Ended.call:type_name -> flow.v1.Call
-	118, // 181: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	163, // 182: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	181, // 183: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	165, // 184: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	165, // 185: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	166, // 186: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	166, // 187: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	166, // 188: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	189, // [189:189] is the sub-list for method output_type
-	189, // [189:189] is the sub-list for method input_type
-	189, // [189:189] is the sub-list for extension type_name
-	189, // [189:189] is the sub-list for extension extendee
-	0,   // [0:189] is the sub-list for field type_name
+	158, // 87: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	20,  // 88: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	10,  // 89: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	99,  // 90: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	99,  // 91: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	99,  // 92: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	98,  // 93: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	12,  // 94: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	6,   // 95: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	10,  // 96: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	19,  // 97: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	12,  // 98: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	22,  // 99: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	15,  // 100: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	7,   // 101: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 102: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	12,  // 103: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	104, // 104: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	101, // 105: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	105, // 106: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	105, // 107: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	107, // 108: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	179, // 109: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	22,  // 110: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	111, // 111: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	178, // 112: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	111, // 113: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	181, // 114: flow.v1.Create.object:type_name -> flow.v1.Object
+	118, // 115: flow.v1.Create.functions:type_name -> flow.v1.Function
+	169, // 116: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	117, // 117: flow.v1.Create.by:type_name -> flow.v1.By
+	119, // 118: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	179, // 119: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	182, // 120: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	183, // 121: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	184, // 122: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	185, // 123: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	181, // 124: flow.v1.Update.object:type_name -> flow.v1.Object
+	118, // 125: flow.v1.Update.functions:type_name -> flow.v1.Function
+	169, // 126: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	117, // 127: flow.v1.Update.by:type_name -> flow.v1.By
+	127, // 128: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	185, // 129: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	117, // 130: flow.v1.Delete.by:type_name -> flow.v1.By
+	186, // 131: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	117, // 132: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	117, // 133: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	117, // 134: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	185, // 135: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	117, // 136: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	145, // 137: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	187, // 138: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	187, // 139: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	127, // 140: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	117, // 141: flow.v1.Rollback.by:type_name -> flow.v1.By
+	131, // 142: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	136, // 143: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	117, // 144: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	134, // 145: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	135, // 146: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	116, // 147: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	120, // 148: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	121, // 149: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	138, // 150: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	181, // 151: flow.v1.Report.workers:type_name -> flow.v1.Object
+	168, // 152: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	143, // 153: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	188, // 154: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	143, // 155: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	8,   // 156: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	146, // 157: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	145, // 158: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	150, // 159: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	151, // 160: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	153, // 161: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	154, // 162: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	148, // 163: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	149, // 164: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	77,  // 165: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	173, // 166: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	147, // 167: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 168: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	181, // 169: flow.v1.Changed.object:type_name -> flow.v1.Object
+	152, // 170: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	181, // 171: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 172: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	14,  // 173: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	14,  // 174: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	10,  // 175: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	9,   // 176: flow.v1.Start.again:type_name -> flow.v1.Again
+	180, // 177: flow.v1.Start.code:type_name -> flow.v1.Code
+	179, // 178: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	106, // 179: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	160, // 180: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	159, // 181: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	159, // 182: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	68,  // 183: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	14,  // 184: flow.v1.Ended.call:type_name -> flow.v1.Call
+	118, // 185: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	169, // 186: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	187, // 187: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	171, // 188: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	171, // 189: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	172, // 190: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	172, // 191: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	172, // 192: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	193, // [193:193] is the sub-list for method output_type
+	193, // [193:193] is the sub-list for method input_type
+	193, // [193:193] is the sub-list for extension type_name
+	193, // [193:193] is the sub-list for extension extendee
+	0,   // [0:193] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -16724,7 +17183,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   163,
+			NumMessages:   169,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -267,6 +267,8 @@ type QueryRequest struct {
 	//	*QueryRequest_Items
 	//	*QueryRequest_Journal
 	//	*QueryRequest_Pins
+	//	*QueryRequest_Map
+	//	*QueryRequest_Notifications
 	//	*QueryRequest_Metrics
 	//	*QueryRequest_Busiest
 	//	*QueryRequest_Activity
@@ -570,6 +572,24 @@ func (x *QueryRequest) GetPins() *PinsQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetMap() *MapQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Map); ok {
+			return x.Map
+		}
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetNotifications() *NotificationsQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Notifications); ok {
+			return x.Notifications
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetMetrics() *MetricsQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Metrics); ok {
@@ -792,6 +812,14 @@ type QueryRequest_Pins struct {
 	Pins *PinsQuery `protobuf:"bytes,84,opt,name=pins,proto3,oneof"`
 }
 
+type QueryRequest_Map struct {
+	Map *MapQuery `protobuf:"bytes,310,opt,name=map,proto3,oneof"` // from LevelStoredMaps on
+}
+
+type QueryRequest_Notifications struct {
+	Notifications *NotificationsQuery `protobuf:"bytes,311,opt,name=notifications,proto3,oneof"` // likewise
+}
+
 type QueryRequest_Metrics struct {
 	// These queries need LevelMetrics.
 	Metrics *MetricsQuery `protobuf:"bytes,120,opt,name=metrics,proto3,oneof"`
@@ -889,6 +917,10 @@ func (*QueryRequest_Items) isQueryRequest_Query() {}
 func (*QueryRequest_Journal) isQueryRequest_Query() {}
 
 func (*QueryRequest_Pins) isQueryRequest_Query() {}
+
+func (*QueryRequest_Map) isQueryRequest_Query() {}
+
+func (*QueryRequest_Notifications) isQueryRequest_Query() {}
 
 func (*QueryRequest_Metrics) isQueryRequest_Query() {}
 
@@ -2521,6 +2553,8 @@ type QueryResponse struct {
 	Items          *ItemsResponse         `protobuf:"bytes,82,opt,name=items,proto3" json:"items,omitempty"`
 	Journal        *Journal               `protobuf:"bytes,83,opt,name=journal,proto3" json:"journal,omitempty"`
 	Pins           []*Pin                 `protobuf:"bytes,84,rep,name=pins,proto3" json:"pins,omitempty"`
+	Map            *MapPage               `protobuf:"bytes,310,opt,name=map,proto3" json:"map,omitempty"`
+	Notifications  *WatchActorResponse    `protobuf:"bytes,311,opt,name=notifications,proto3" json:"notifications,omitempty"`
 	Metrics        *StoredMetrics         `protobuf:"bytes,120,opt,name=metrics,proto3" json:"metrics,omitempty"`
 	Busiest        []*RankedSocket        `protobuf:"bytes,121,rep,name=busiest,proto3" json:"busiest,omitempty"`
 	Activity       []*SocketActivity      `protobuf:"bytes,122,rep,name=activity,proto3" json:"activity,omitempty"`
@@ -2724,6 +2758,20 @@ func (x *QueryResponse) GetJournal() *Journal {
 func (x *QueryResponse) GetPins() []*Pin {
 	if x != nil {
 		return x.Pins
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetMap() *MapPage {
+	if x != nil {
+		return x.Map
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetNotifications() *WatchActorResponse {
+	if x != nil {
+		return x.Notifications
 	}
 	return nil
 }
@@ -5477,6 +5525,177 @@ func (x *PreviousCode) GetFunctions() []*Function {
 	return nil
 }
 
+// MapQuery reads an actor's stored map. A client names the actor, and gets the latest version.
+// A slot names its call and a tag instead, and gets CONFLICT if that version is not stored.
+type MapQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`         // without the processor
+	ActorId       string                 `protobuf:"bytes,3,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	Range         *MapRange              `protobuf:"bytes,4,opt,name=range,proto3" json:"range,omitempty"`
+	Call          []byte                 `protobuf:"bytes,5,opt,name=call,proto3" json:"call,omitempty"`
+	Session       string                 `protobuf:"bytes,6,opt,name=session,proto3" json:"session,omitempty"` // must hold the call's lease
+	Tag           string                 `protobuf:"bytes,7,opt,name=tag,proto3" json:"tag,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapQuery) Reset() {
+	*x = MapQuery{}
+	mi := &file_messages_peer_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapQuery) ProtoMessage() {}
+
+func (x *MapQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapQuery.ProtoReflect.Descriptor instead.
+func (*MapQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *MapQuery) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *MapQuery) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *MapQuery) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *MapQuery) GetRange() *MapRange {
+	if x != nil {
+		return x.Range
+	}
+	return nil
+}
+
+func (x *MapQuery) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *MapQuery) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *MapQuery) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+// NotificationsQuery reads an actor's notifications. It waits only if it has a timeout.
+type NotificationsQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`         // without the processor
+	ActorId       string                 `protobuf:"bytes,3,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	Offset        string                 `protobuf:"bytes,4,opt,name=offset,proto3" json:"offset,omitempty"` // the remaining fields are as in WatchActorRequest
+	Timeout       int64                  `protobuf:"varint,5,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NotificationsQuery) Reset() {
+	*x = NotificationsQuery{}
+	mi := &file_messages_peer_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NotificationsQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NotificationsQuery) ProtoMessage() {}
+
+func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NotificationsQuery.ProtoReflect.Descriptor instead.
+func (*NotificationsQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *NotificationsQuery) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *NotificationsQuery) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *NotificationsQuery) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *NotificationsQuery) GetOffset() string {
+	if x != nil {
+		return x.Offset
+	}
+	return ""
+}
+
+func (x *NotificationsQuery) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
 // ActorsQuery requests one actor with its state and reminders, or a page of a class.
 type ActorsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5493,7 +5712,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5505,7 +5724,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5518,7 +5737,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{74}
+	return file_messages_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -5580,7 +5799,7 @@ type PinsQuery struct {
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5592,7 +5811,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5605,7 +5824,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{75}
+	return file_messages_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -5625,7 +5844,7 @@ type CanaryQuery struct {
 
 func (x *CanaryQuery) Reset() {
 	*x = CanaryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5637,7 +5856,7 @@ func (x *CanaryQuery) String() string {
 func (*CanaryQuery) ProtoMessage() {}
 
 func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5650,7 +5869,7 @@ func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
 func (*CanaryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{76}
+	return file_messages_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CanaryQuery) GetProcessor() string {
@@ -5672,7 +5891,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5684,7 +5903,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5697,7 +5916,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{77}
+	return file_messages_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -5733,7 +5952,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5745,7 +5964,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5758,7 +5977,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{78}
+	return file_messages_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -5786,7 +6005,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5798,7 +6017,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5811,7 +6030,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{79}
+	return file_messages_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -5840,7 +6059,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5852,7 +6071,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5865,7 +6084,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{80}
+	return file_messages_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -5906,7 +6125,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5918,7 +6137,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5931,7 +6150,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{81}
+	return file_messages_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -6007,7 +6226,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6019,7 +6238,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6032,7 +6251,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -6060,7 +6279,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6072,7 +6291,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6085,7 +6304,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -6130,7 +6349,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6142,7 +6361,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6155,7 +6374,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -6295,7 +6514,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6307,7 +6526,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6320,7 +6539,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -6355,7 +6574,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6367,7 +6586,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6380,7 +6599,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -6416,7 +6635,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6428,7 +6647,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6441,7 +6660,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+	return file_messages_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -6541,7 +6760,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6553,7 +6772,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6566,7 +6785,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{88}
+	return file_messages_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -6601,7 +6820,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6613,7 +6832,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6626,7 +6845,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+	return file_messages_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -6654,7 +6873,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6666,7 +6885,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6679,7 +6898,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{90}
+	return file_messages_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -6714,7 +6933,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6726,7 +6945,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6739,7 +6958,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{91}
+	return file_messages_peer_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -6769,7 +6988,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6781,7 +7000,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6794,7 +7013,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{92}
+	return file_messages_peer_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -6835,7 +7054,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6847,7 +7066,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6860,7 +7079,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{93}
+	return file_messages_peer_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -6890,7 +7109,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6902,7 +7121,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6915,7 +7134,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{94}
+	return file_messages_peer_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -6945,7 +7164,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6957,7 +7176,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6970,7 +7189,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{95}
+	return file_messages_peer_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -7011,7 +7230,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7023,7 +7242,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7036,7 +7255,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{96}
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -7069,7 +7288,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xc6\x0f\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xb4\x10\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -7098,7 +7317,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06actors\x18Q \x01(\v2\x14.flow.v1.ActorsQueryH\x00R\x06actors\x12-\n" +
 	"\x05items\x18R \x01(\v2\x15.flow.v1.ItemsRequestH\x00R\x05items\x126\n" +
 	"\ajournal\x18S \x01(\v2\x1a.flow.v1.GetJournalRequestH\x00R\ajournal\x12(\n" +
-	"\x04pins\x18T \x01(\v2\x12.flow.v1.PinsQueryH\x00R\x04pins\x121\n" +
+	"\x04pins\x18T \x01(\v2\x12.flow.v1.PinsQueryH\x00R\x04pins\x12&\n" +
+	"\x03map\x18\xb6\x02 \x01(\v2\x11.flow.v1.MapQueryH\x00R\x03map\x12D\n" +
+	"\rnotifications\x18\xb7\x02 \x01(\v2\x1b.flow.v1.NotificationsQueryH\x00R\rnotifications\x121\n" +
 	"\ametrics\x18x \x01(\v2\x15.flow.v1.MetricsQueryH\x00R\ametrics\x121\n" +
 	"\abusiest\x18y \x01(\v2\x15.flow.v1.BusiestQueryH\x00R\abusiest\x124\n" +
 	"\bactivity\x18z \x01(\v2\x16.flow.v1.ActivityQueryH\x00R\bactivity\x125\n" +
@@ -7236,7 +7457,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xd9\f\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xc2\r\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -7260,7 +7481,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06actors\x18Q \x01(\v2\x1b.flow.v1.ListActorsResponseR\x06actors\x12,\n" +
 	"\x05items\x18R \x01(\v2\x16.flow.v1.ItemsResponseR\x05items\x12*\n" +
 	"\ajournal\x18S \x01(\v2\x10.flow.v1.JournalR\ajournal\x12 \n" +
-	"\x04pins\x18T \x03(\v2\f.flow.v1.PinR\x04pins\x120\n" +
+	"\x04pins\x18T \x03(\v2\f.flow.v1.PinR\x04pins\x12#\n" +
+	"\x03map\x18\xb6\x02 \x01(\v2\x10.flow.v1.MapPageR\x03map\x12B\n" +
+	"\rnotifications\x18\xb7\x02 \x01(\v2\x1b.flow.v1.WatchActorResponseR\rnotifications\x120\n" +
 	"\ametrics\x18x \x01(\v2\x16.flow.v1.StoredMetricsR\ametrics\x12/\n" +
 	"\abusiest\x18y \x03(\v2\x15.flow.v1.RankedSocketR\abusiest\x123\n" +
 	"\bactivity\x18z \x03(\v2\x17.flow.v1.SocketActivityR\bactivity\x12-\n" +
@@ -7466,7 +7689,21 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04held\x18\xd2\x01 \x01(\v2\x11.flow.v1.ManifestR\x04held\"b\n" +
 	"\fPreviousCode\x12!\n" +
 	"\x04code\x18\x01 \x01(\v2\r.flow.v1.CodeR\x04code\x12/\n" +
-	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\xd4\x01\n" +
+	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\xc2\x01\n" +
+	"\bMapQuery\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
+	"\bactor_id\x18\x03 \x01(\tR\aactorId\x12'\n" +
+	"\x05range\x18\x04 \x01(\v2\x11.flow.v1.MapRangeR\x05range\x12\x12\n" +
+	"\x04call\x18\x05 \x01(\fR\x04call\x12\x18\n" +
+	"\asession\x18\x06 \x01(\tR\asession\x12\x10\n" +
+	"\x03tag\x18\a \x01(\tR\x03tag\"\x95\x01\n" +
+	"\x12NotificationsQuery\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
+	"\bactor_id\x18\x03 \x01(\tR\aactorId\x12\x16\n" +
+	"\x06offset\x18\x04 \x01(\tR\x06offset\x12\x18\n" +
+	"\atimeout\x18\x05 \x01(\x03R\atimeout\"\xd4\x01\n" +
 	"\vActorsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1e\n" +
@@ -7602,7 +7839,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -7678,82 +7915,87 @@ var file_messages_peer_proto_goTypes = []any{
 	(*PrintedAnswer)(nil),           // 71: flow.v1.PrintedAnswer
 	(*StagedManifest)(nil),          // 72: flow.v1.StagedManifest
 	(*PreviousCode)(nil),            // 73: flow.v1.PreviousCode
-	(*ActorsQuery)(nil),             // 74: flow.v1.ActorsQuery
-	(*PinsQuery)(nil),               // 75: flow.v1.PinsQuery
-	(*CanaryQuery)(nil),             // 76: flow.v1.CanaryQuery
-	(*Pin)(nil),                     // 77: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 78: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 79: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 80: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 81: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 82: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 83: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 84: flow.v1.WorkerView
-	(*WorkerAssignment)(nil),        // 85: flow.v1.WorkerAssignment
-	(*WorkerLeaveRequest)(nil),      // 86: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 87: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 88: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 89: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 90: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 91: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 92: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 93: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 94: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 95: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 96: flow.v1.LeaseStatus
-	nil,                             // 97: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 98: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 99: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 100: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 101: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 102: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 103: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 104: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 105: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 106: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 107: flow.v1.GetJournalRequest
-	(*GetDemandRequest)(nil),        // 108: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 109: flow.v1.Sight
-	(CallState)(0),                  // 110: flow.v1.CallState
-	(*Progress)(nil),                // 111: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 112: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 113: flow.v1.DeadLetter
-	(*Call)(nil),                    // 114: flow.v1.Call
-	(*Gate)(nil),                    // 115: flow.v1.Gate
-	(*ScheduleState)(nil),           // 116: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 117: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 118: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 119: flow.v1.Replies
-	(*SinkProgress)(nil),            // 120: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 121: flow.v1.SourceReport
-	(*Pressure)(nil),                // 122: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 123: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 124: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 125: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 126: flow.v1.Journal
-	(*DemandReport)(nil),            // 127: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 128: flow.v1.BlobRecords
-	(*Recording)(nil),               // 129: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 130: flow.v1.CanaryCounts
-	(*Start)(nil),                   // 131: flow.v1.Start
-	(*Enqueue)(nil),                 // 132: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 133: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 134: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 135: flow.v1.Notice
-	(*LogPlace)(nil),                // 136: flow.v1.LogPlace
-	(*Manifest)(nil),                // 137: flow.v1.Manifest
-	(*Code)(nil),                    // 138: flow.v1.Code
-	(*Function)(nil),                // 139: flow.v1.Function
-	(*ErrorInfo)(nil),               // 140: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 141: flow.v1.Object
-	(*Repository)(nil),              // 142: flow.v1.Repository
-	(*SetUpload)(nil),               // 143: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 144: flow.v1.BlobRecord
+	(*MapQuery)(nil),                // 74: flow.v1.MapQuery
+	(*NotificationsQuery)(nil),      // 75: flow.v1.NotificationsQuery
+	(*ActorsQuery)(nil),             // 76: flow.v1.ActorsQuery
+	(*PinsQuery)(nil),               // 77: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 78: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 79: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 80: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 81: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 82: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 83: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 84: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 85: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 86: flow.v1.WorkerView
+	(*WorkerAssignment)(nil),        // 87: flow.v1.WorkerAssignment
+	(*WorkerLeaveRequest)(nil),      // 88: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 89: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 90: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 91: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 92: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 93: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 94: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 95: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 96: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 97: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 98: flow.v1.LeaseStatus
+	nil,                             // 99: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 100: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 101: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 102: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 103: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 104: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 105: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 106: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 107: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 108: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 109: flow.v1.GetJournalRequest
+	(*GetDemandRequest)(nil),        // 110: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 111: flow.v1.Sight
+	(CallState)(0),                  // 112: flow.v1.CallState
+	(*Progress)(nil),                // 113: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 114: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 115: flow.v1.DeadLetter
+	(*Call)(nil),                    // 116: flow.v1.Call
+	(*Gate)(nil),                    // 117: flow.v1.Gate
+	(*ScheduleState)(nil),           // 118: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 119: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 120: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 121: flow.v1.Replies
+	(*SinkProgress)(nil),            // 122: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 123: flow.v1.SourceReport
+	(*Pressure)(nil),                // 124: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 125: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 126: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 127: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 128: flow.v1.Journal
+	(*MapPage)(nil),                 // 129: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 130: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 131: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 132: flow.v1.BlobRecords
+	(*Recording)(nil),               // 133: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 134: flow.v1.CanaryCounts
+	(*Start)(nil),                   // 135: flow.v1.Start
+	(*Enqueue)(nil),                 // 136: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 137: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 138: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 139: flow.v1.Notice
+	(*LogPlace)(nil),                // 140: flow.v1.LogPlace
+	(*Manifest)(nil),                // 141: flow.v1.Manifest
+	(*Code)(nil),                    // 142: flow.v1.Code
+	(*Function)(nil),                // 143: flow.v1.Function
+	(*MapRange)(nil),                // 144: flow.v1.MapRange
+	(*ErrorInfo)(nil),               // 145: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 146: flow.v1.Object
+	(*Repository)(nil),              // 147: flow.v1.Repository
+	(*SetUpload)(nil),               // 148: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 149: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	100, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	102, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	101, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	103, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -7762,116 +8004,121 @@ var file_messages_peer_proto_depIdxs = []int32{
 	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	57,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	58,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	102, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	104, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	103, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	104, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	105, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	106, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	105, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	74,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	106, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	107, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	75,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	63,  // 27: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	66,  // 28: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	68,  // 29: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
-	8,   // 30: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	88,  // 31: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	89,  // 32: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	78,  // 33: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	20,  // 34: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	95,  // 35: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	76,  // 36: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	108, // 37: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	101, // 38: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	109, // 39: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	97,  // 40: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	98,  // 41: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	110, // 42: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	111, // 43: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	99,  // 44: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	19,  // 45: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	16,  // 46: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	112, // 47: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	113, // 48: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	114, // 49: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	32,  // 50: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	33,  // 51: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	115, // 52: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	25,  // 53: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	116, // 54: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	30,  // 55: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	28,  // 56: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	117, // 57: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	118, // 58: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	119, // 59: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	120, // 60: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	121, // 61: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	122, // 62: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	11,  // 63: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	18,  // 64: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	123, // 65: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	124, // 66: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	125, // 67: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	126, // 68: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	77,  // 69: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	64,  // 70: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	67,  // 71: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	69,  // 72: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	9,   // 73: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	127, // 74: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	128, // 75: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	90,  // 76: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	129, // 77: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	79,  // 78: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	96,  // 79: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	130, // 80: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	114, // 81: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	114, // 82: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	114, // 83: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	131, // 84: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	42,  // 85: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	42,  // 86: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	132, // 87: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	114, // 88: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	49,  // 89: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	133, // 90: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	134, // 91: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	135, // 92: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	65,  // 93: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	136, // 94: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	136, // 95: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	111, // 96: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	137, // 97: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	137, // 98: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	138, // 99: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	139, // 100: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	138, // 101: flow.v1.Pin.code:type_name -> flow.v1.Code
-	140, // 102: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	82,  // 103: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	82,  // 104: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	134, // 105: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	141, // 106: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	142, // 107: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	85,  // 108: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	141, // 109: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	141, // 110: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	141, // 111: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	141, // 112: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	143, // 113: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	144, // 114: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 115: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	116, // [116:116] is the sub-list for method output_type
-	116, // [116:116] is the sub-list for method input_type
-	116, // [116:116] is the sub-list for extension type_name
-	116, // [116:116] is the sub-list for extension extendee
-	0,   // [0:116] is the sub-list for field type_name
+	107, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	76,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	108, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	109, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	77,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	74,  // 27: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	75,  // 28: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	63,  // 29: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
+	66,  // 30: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	68,  // 31: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	8,   // 32: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
+	90,  // 33: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	91,  // 34: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	80,  // 35: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	20,  // 36: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
+	97,  // 37: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	78,  // 38: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	110, // 39: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	103, // 40: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	111, // 41: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	99,  // 42: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	100, // 43: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	112, // 44: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	113, // 45: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	101, // 46: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	19,  // 47: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	16,  // 48: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	114, // 49: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	115, // 50: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	116, // 51: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	32,  // 52: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	33,  // 53: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	117, // 54: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	25,  // 55: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	118, // 56: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	30,  // 57: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	28,  // 58: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	119, // 59: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	120, // 60: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	121, // 61: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	122, // 62: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	123, // 63: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	124, // 64: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	11,  // 65: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	18,  // 66: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	125, // 67: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	126, // 68: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	127, // 69: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	128, // 70: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	79,  // 71: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	129, // 72: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	130, // 73: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	64,  // 74: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	67,  // 75: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	69,  // 76: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	9,   // 77: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	131, // 78: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	132, // 79: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	92,  // 80: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	133, // 81: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	81,  // 82: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	98,  // 83: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	134, // 84: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	116, // 85: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	116, // 86: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	116, // 87: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	135, // 88: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	42,  // 89: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	42,  // 90: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	136, // 91: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	116, // 92: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	49,  // 93: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	137, // 94: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	138, // 95: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	139, // 96: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	65,  // 97: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	140, // 98: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	140, // 99: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	113, // 100: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	141, // 101: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	141, // 102: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	142, // 103: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	143, // 104: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	144, // 105: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	142, // 106: flow.v1.Pin.code:type_name -> flow.v1.Code
+	145, // 107: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	84,  // 108: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	84,  // 109: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	138, // 110: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	146, // 111: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	147, // 112: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	87,  // 113: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	146, // 114: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	146, // 115: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	146, // 116: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	146, // 117: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	148, // 118: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	149, // 119: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 120: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	121, // [121:121] is the sub-list for method output_type
+	121, // [121:121] is the sub-list for method input_type
+	121, // [121:121] is the sub-list for extension type_name
+	121, // [121:121] is the sub-list for extension extendee
+	0,   // [0:121] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -7910,6 +8157,8 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Items)(nil),
 		(*QueryRequest_Journal)(nil),
 		(*QueryRequest_Pins)(nil),
+		(*QueryRequest_Map)(nil),
+		(*QueryRequest_Notifications)(nil),
 		(*QueryRequest_Metrics)(nil),
 		(*QueryRequest_Busiest)(nil),
 		(*QueryRequest_Activity)(nil),
@@ -7924,8 +8173,8 @@ func file_messages_peer_proto_init() {
 	}
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[55].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[74].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[87].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[76].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[89].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -7937,7 +8186,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   100,
+			NumMessages:   102,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -164,7 +164,7 @@ func (s *outcomeStream) next() (batch []*outcome) {
 // weight is the bytes of what a function gave back.
 func weight(c *messages.Complete) int {
 	f := c.GetFailure()
-	n := len(c.Result) + len(c.Workflow) + len(c.Output) + len(c.Artifacts) + len(c.Log) + len(f.GetTraceback()) + len(f.GetMessage()) + f.DetailsSize() + c.Progress.DetailsSize()
+	n := len(c.Result) + len(c.Workflow) + len(c.Output) + len(c.Artifacts) + len(c.SeenEntries) + len(c.Log) + len(f.GetTraceback()) + len(f.GetMessage()) + f.DetailsSize() + c.Progress.DetailsSize()
 	for _, base := range f.GetBases() {
 		n += len(base)
 	}

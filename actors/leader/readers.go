@@ -17,7 +17,7 @@ type readers struct {
 }
 
 // WatchItems returns a channel that receives a value when this replica applies new items or the end of
-// one of the calls. The caller must call stop.
+// one of the calls. An ID can also be that of an actor, as in messages.Notified. The caller must call stop.
 func (p *Partition) WatchItems(ids ...messages.CallID) (changed <-chan struct{}, stop func()) {
 	r, signal := &p.readers, make(chan struct{}, 1)
 	r.mu.Lock()
@@ -58,6 +58,8 @@ func (r *readers) applied(results []messages.Result) {
 			switch e := effect.(type) {
 			case *messages.ItemsAdded:
 				r.wake(e.Call)
+			case *messages.Notified:
+				r.wake(e.Actor)
 			case *messages.Ended:
 				r.wake(e.Call.Id)
 			}

@@ -25,7 +25,7 @@ func (l *List) readIndex(ctx context.Context, _ peer.Worker, q *messages.ReadInd
 	return encoded(&messages.ReadIndexResponse{Index: index}, err)
 }
 
-// query allows a node to read the large values and the journal of a call that it is running,
+// query allows a node to read the large values, maps and journal of a call that it is running,
 // and the code that the calls of its pool's processors are pinned to.
 func (l *List) query(ctx context.Context, from peer.Worker, q *messages.QueryRequest) ([]byte, error) {
 	switch q.Query.(type) {
@@ -50,6 +50,11 @@ func (l *List) query(ctx context.Context, from peer.Worker, q *messages.QueryReq
 		copy(ref.Hash[:], q.GetChunks().GetHash())
 		if err := l.checkClaim(ctx, from, &messages.CallClaim{Call: q.GetChunks().GetCall()}, messages.GroupID(q.Group), []messages.Reference{ref}); err != nil {
 			return nil, err
+		}
+		return encoded(l.config.Replicas.Query(ctx, q))
+	case *messages.QueryRequest_Map: // the partition checks that the session holds the call
+		if len(q.GetMap().GetCall()) == 0 || checkSession(from, q.GetMap().GetSession()) != nil {
+			return nil, deny("read map", "this node is not running the call")
 		}
 		return encoded(l.config.Replicas.Query(ctx, q))
 	case *messages.QueryRequest_Journal:

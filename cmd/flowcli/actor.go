@@ -34,7 +34,7 @@ with @actor. Its methods are sockets, and their first argument is the actor's ID
 
 You do not create actors: you can call a method with any ID. An actor has state only after
 one of its methods has stored some.`,
-		newActorLs(c), newActorShow(c), newActorSet(c), newActorDelete(c))
+		newActorLs(c), newActorShow(c), newActorWatch(c), newActorSet(c), newActorDelete(c))
 }
 
 func newActorLs(c *cli) *cobra.Command {
@@ -60,13 +60,17 @@ func newActorLs(c *cli) *cobra.Command {
 func newActorShow(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "show CLASS ID",
-		Short:   "Show an actor's state, queued calls and reminders",
-		Example: "flowcli actor show shop.Cart ada",
+		Short:   "Show an actor's state, maps, queued calls and reminders",
+		Example: "flowcli actor show shop.Cart ada\nflowcli actor show game.Board weekly --map scores",
 	}
+	storedMap := cmd.Flags().String("map", "", "list the entries of the stored map with this `name`")
 	c.takesActor(cmd, false, func(ctx context.Context, _ *client.Client, actor *client.Actor, _ []string) error {
 		info, err := actor.Info(ctx)
 		if err != nil {
 			return err
+		}
+		if *storedMap != "" {
+			return c.showMap(ctx, actor, info, *storedMap)
 		}
 		return c.showActor(actor.Class, info)
 	})
@@ -81,7 +85,7 @@ func newActorSet(c *cli) *cobra.Command {
 
 STATE is a JSON object that replaces the whole state; use '-' to read it from stdin. NAME=VALUE pairs
 change only those attributes. The command fails while a call is using the actor. The change
-is recorded in the audit log.`,
+is recorded in the audit log. Stored maps are kept.`,
 		Example: `flowcli actor set shop.Cart ada '{"items": {"tea": 2}}'
 flowcli actor set shop.Cart ada discount=10`,
 	}
@@ -102,7 +106,7 @@ flowcli actor set shop.Cart ada discount=10`,
 func newActorDelete(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "delete CLASS ID",
-		Short:   "Delete an actor's state and reminders",
+		Short:   "Delete an actor's state, maps, notifications and reminders",
 		Example: "flowcli actor delete shop.Cart ada",
 	}
 	c.takesActor(cmd, false, func(ctx context.Context, _ *client.Client, actor *client.Actor, _ []string) error {
@@ -338,7 +342,10 @@ func (c *cli) showActor(class string, a *messages.ActorInfo) error {
 		}
 	}
 	c.title("State")
-	if _, err := fmt.Fprintln(c.out, state); err != nil || len(a.Reminders) == 0 {
+	if _, err := fmt.Fprintln(c.out, state); err != nil {
+		return err
+	}
+	if err := c.showMapSizes(a.Maps); err != nil || len(a.Reminders) == 0 {
 		return err
 	}
 	reminders := table.Table{Header: []string{"Method", "Due", "Every", "ID"}}
@@ -362,7 +369,7 @@ func actorDocument(class string, a *messages.ActorInfo) document.Object {
 		{Name: "class", Value: class}, {Name: "actor_id", Value: a.ActorId}, {Name: "state", Value: json.RawMessage(firstOf(a.State, "null"))},
 		{Name: "size", Value: a.Size}, {Name: "tag", Value: orNull(a.Tag)}, {Name: "updated", Value: orNull(clock(a.Updated))},
 		{Name: "expires", Value: orNull(clock(a.Expires))}, {Name: "node", Value: orNull(a.Node)}, {Name: "slot", Value: orNull(a.Slot)},
-		{Name: "mailbox", Value: mailbox}, {Name: "reminders", Value: reminders},
+		{Name: "mailbox", Value: mailbox}, {Name: "reminders", Value: reminders}, {Name: "maps", Value: mapDocuments(a.Maps)},
 	}
 }
 

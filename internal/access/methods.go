@@ -176,6 +176,9 @@ var methods = map[string]Rule{
 	actors + "Set":    class[*messages.SetActorRequest](EditProcessorCode),
 	actors + "Delete": class[*messages.DeleteActorRequest](EditProcessorCode),
 
+	actors + "ReadMap": class[*messages.ReadMapRequest](readSocket),
+	actors + "Watch":   class[*messages.WatchActorRequest](readSocket),
+
 	journals + "Get":     requires(func(m *messages.GetJournalRequest) []Need { return []Need{readJournal(m.Id)} }),
 	journals + "Upgrade": requires(upgrade),
 	generators + "Items": call[*messages.ItemsRequest](readSocket),

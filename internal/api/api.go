@@ -215,6 +215,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewWorkflowsHandler(tasks.Workflows(), polled...))
 	functions := endpoints.New(reader, guard, calls.Blobs, paths.mux)
 	paths.endpoints = functions.Serve
+	paths.mux.HandleFunc("GET "+endpoints.WatchPath+"{class}/{id...}", functions.Watch)
 	hooks := webhooks.New(reader, guard, tasks, config.Access.Secret, config.Logger)
 	addHealth(paths, config)
 	paths.mux.Handle("GET "+demandPath+"{scheduler}", serveDemand(guard, stored, errors))

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/elasticcode/flow/internal/api/endpoints"
 )
 
 // allowOrigins allows cross-origin function calls from the configured sites. The rest of the API is only
@@ -37,7 +39,7 @@ func allowOrigins(sites []string, hosts func() []string, p *paths, guarded, next
 
 // mayBeEndpoint reports whether a path is outside the API's own paths.
 func (p *paths) mayBeEndpoint(path string) bool {
-	return p.method[path] == "" && !strings.HasPrefix(path, servicesAt) && path != "/ui" && !strings.HasPrefix(path, "/ui/")
+	return p.method[path] == "" && !strings.HasPrefix(path, servicesAt) && !strings.HasPrefix(path, endpoints.WatchPath) && path != "/ui" && !strings.HasPrefix(path, "/ui/")
 }
 
 // CheckSite validates an origin that is allowed to call functions.

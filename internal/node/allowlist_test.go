@@ -279,6 +279,7 @@ func TestWorkerNodeActsOnlyForItselfAndItsPool(t *testing.T) {
 		"a batch with another node's":        h.propose(1, &messages.CompleteBatch{Completes: []*messages.Complete{{Session: session}, {Session: servers}}}),
 		"a report on another node":           h.propose(messages.Meta, &messages.Report{Node: string(h.server)}),
 		"the journal of a call":              second(h.ask(cluster.KindQuery, &messages.QueryRequest{Group: 1, Query: &messages.QueryRequest_Journal{Journal: &messages.GetJournalRequest{Id: messages.NewCallID("k", 1, 0).String()}}})),
+		"the map of an actor":                second(h.ask(cluster.KindQuery, &messages.QueryRequest{Group: 1, Query: &messages.QueryRequest_Map{Map: &messages.MapQuery{Class: "Cart", ActorId: "ada"}}})),
 		"another pool's pinned code":         pins(group(foreign), foreign.Id),
 		"the pinned code of all processors":  pins(group(own), ""),
 		"blobs as another pool's account":    allowBlobs(foreign.Id),

@@ -13,19 +13,24 @@ import (
 // router tries another replica, so a reader never stays at a replica that has lost its network.
 const maxItemsWait = 2 * time.Second
 
-// awaitItems returns when a query for items has a result at a replica, or when its timeout has passed.
-// The query that follows reports any error.
-func awaitItems(ctx context.Context, rep *replica, q *messages.ItemsRequest) {
+// awaitItems returns when a query for items or notifications has a result at a replica, or when its
+// timeout has passed. The query that follows reports any error.
+func awaitItems(ctx context.Context, rep *replica, q *messages.QueryRequest) {
+	wait := max(q.GetItems().GetTimeout(), q.GetNotifications().GetTimeout())
 	var sources []messages.CallID
 	isPending := func() bool {
 		sources = nil
 		_ = rep.View(func(view kv.View, _ uint64) error {
-			sources = partition.PendingItems(view, q)
+			if q.GetItems() != nil {
+				sources = partition.PendingItems(view, q.GetItems())
+			} else {
+				sources = partition.PendingNotifications(view, messages.GroupID(q.Group), q.GetNotifications())
+			}
 			return nil
 		})
 		return len(sources) > 0
 	}
-	if q.GetTimeout() <= 0 || !isPending() {
+	if wait <= 0 || !isPending() {
 		return
 	}
 	changed, stop := rep.partition.WatchItems(sources...)
@@ -33,7 +38,7 @@ func awaitItems(ctx context.Context, rep *replica, q *messages.ItemsRequest) {
 	if !isPending() { // they may have arrived before the watch
 		return
 	}
-	timeout := time.NewTimer(time.Duration(min(q.Timeout, maxItemsWait.Milliseconds())) * time.Millisecond)
+	timeout := time.NewTimer(time.Duration(min(wait, maxItemsWait.Milliseconds())) * time.Millisecond)
 	defer timeout.Stop()
 	select {
 	case <-changed:

@@ -32,7 +32,7 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 	if rep == nil || rep.partition == nil {
 		return nil, messages.Errorf(messages.NotLeader, "query partition", fmt.Sprint(q.GetGroup()), "this node does not store the requested data; try again, or use another node")
 	}
-	awaitItems(ctx, rep, q.GetItems())
+	awaitItems(ctx, rep, q)
 	response := &messages.QueryResponse{}
 	err := rep.View(func(view kv.View, applied uint64) error {
 		response.Index = applied
@@ -108,6 +108,14 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Actors:
 		page, err := partition.Actors(view, messages.GroupID(request.GetGroup()), q.Actors)
 		to.Actors = page
+		return err
+	case *messages.QueryRequest_Map:
+		page, err := partition.ReadMap(view, q.Map)
+		to.Map = page
+		return err
+	case *messages.QueryRequest_Notifications:
+		page, err := partition.Notifications(view, q.Notifications)
+		to.Notifications = page
 		return err
 	case *messages.QueryRequest_Items:
 		page, err := partition.Items(view, q.Items)

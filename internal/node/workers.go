@@ -126,6 +126,7 @@ func (p workerProcess) Send(some ...agent.Work) error {
 	for i, w := range some {
 		all[i] = worker.Work{Call: w.Call, Attempt: w.Attempt, Function: w.Function,
 			Arguments: w.Arguments, Socket: w.Socket, Tracking: w.Tracking, Trace: w.Trace,
+			Maps: w.Maps, ReadMap: w.ReadMap,
 			Tries: w.Tries, Crashes: w.Crashes, Lost: w.Lost, MaxRetries: w.MaxRetries,
 			Kind: w.Kind, ActorID: w.ActorID, State: w.State, StateTag: w.StateTag, Checkpoint: w.Checkpoint, Turn: w.Turn,
 			Blobs: w.Blobs, Inputs: w.Inputs, ImmediateAnswers: w.ImmediateAnswers}

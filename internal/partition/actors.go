@@ -6,6 +6,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/state/actor"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/partition/state/storedmap"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -74,6 +75,7 @@ func describeActor(view kv.View, group messages.GroupID, class *actor.Class, id 
 	if withState {
 		info.State = string(messages.ExportBlobs(state.JSON, actor.StateID(group, id)))
 	}
+	info.Maps = storedmap.Load(view, id).Info()
 	if key := keyed.Load(view, id); !key.Idle() {
 		info.Mailbox = describeKey(view, key, nil)
 	}

@@ -43,6 +43,7 @@ func Check(view kv.View) (err error) {
 	c.paces()
 	c.keys()
 	c.actors()
+	c.actorStreams()
 	c.items()
 	c.queues()
 	c.sessions()

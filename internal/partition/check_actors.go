@@ -50,6 +50,9 @@ func (c *check) actors() {
 // items checks that each call's stored items have no gaps, and that none outlive their call.
 func (c *check) items() {
 	for _, seq := range slices.Compact(slices.Sorted(slices.Values(item.Owners(c.view)))) {
+		if seq&item.OfActor != 0 {
+			continue // see actorStreams
+		}
 		rec := c.calls[seq]
 		c.that(rec != nil && rec.Appended || c.continues(timer.DropItems, seq), "items of call %d are stored without the call", seq)
 	}

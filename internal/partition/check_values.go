@@ -42,7 +42,7 @@ func (c *check) values() {
 		refs = append(refs, messages.References(rec.Result, rec.Output)...)
 		c.that(rec.Large == (len(refs) > 0), "call %s references %d large values, but its record says %v", rec.ID(), len(refs), rec.Large)
 		count(refs)
-		count(messages.References(rec.SeenState))
+		count(messages.References(rec.SeenState, rec.SeenEntries))
 	}
 	stored := call.CountArtifacts(c.view)
 	c.that(withArtifacts == stored, "%d calls have artifacts, but artifacts are stored for %d calls", withArtifacts, stored)

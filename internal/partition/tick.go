@@ -118,6 +118,12 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		calls.ExpireActor(ctx, t)
 	case timer.PurgeClass:
 		return calls.PurgeClass(ctx, t, budget)
+	case timer.PurgeMaps:
+		return calls.PurgeMaps(ctx, t, budget)
+	case timer.DropActorStream:
+		return calls.DropActorStream(ctx, t.Number())
+	case timer.ForgetDeletion:
+		calls.ForgetDeletion(ctx, t)
 	case timer.DropSchedules:
 		return schedules.DropNamed(ctx, uint32(t.Number()), string(t.Value), budget)
 	case timer.DropItems:

@@ -18,6 +18,8 @@ import (
 
 // changesFrame is the JSON of a changes frame.
 type changesFrame struct {
+	mapChanges
+
 	Requests    []requestFrame  `json:"requests"`
 	State       json.RawMessage `json:"state"`
 	DeleteState bool            `json:"delete_state"`
@@ -81,6 +83,9 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 	}
 	c = &messages.Changes{State: f.State, DeleteState: f.DeleteState, Deadline: f.Deadline, Waits: journalRefs(f.Waits), More: f.More, Line: f.Line,
 		Unread: journalRefs(f.Unread), Orphans: journalRefs(f.Orphans), Escaped: f.Escaped, Runtime: f.Runtime, Version: f.Version}
+	if err := f.addTo(c); err != nil {
+		return nil, err
+	}
 	for i := range f.Requests {
 		r, err := f.Requests[i].decode()
 		if err != nil {

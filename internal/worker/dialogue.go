@@ -58,6 +58,9 @@ type sent struct {
 	changes  *messages.Changes  // from its changes frame
 	progress *messages.Progress // from its progress frame
 
+	readMap messages.MapReader
+	reading bool // a read of a map has no response yet
+
 	blobs   Blobs
 	inputs  []messages.Reference
 	outputs *outputs // nil until it sends a blob or artifacts
@@ -94,7 +97,7 @@ func (d *dialogue) Send(works ...Work) error {
 		d.inputs.remove(w.Inputs)
 	}
 	for _, w := range works[:n] {
-		d.sent = append(d.sent, sent{seq: d.next, call: w.Call, attempt: w.Attempt, stays: w.stays, blobs: w.Blobs, inputs: w.Inputs})
+		d.sent = append(d.sent, sent{seq: d.next, call: w.Call, attempt: w.Attempt, stays: w.stays, blobs: w.Blobs, inputs: w.Inputs, readMap: w.ReadMap})
 		d.next++
 	}
 	if err == nil && room < len(works) {
@@ -196,6 +199,8 @@ func (d *dialogue) event(kind byte, body []byte, loaded bool) (Event, error) {
 		return nil, d.lastProgress(body)
 	case frameArtifacts:
 		return nil, d.artifacts(body)
+	case frameReadMap:
+		return nil, d.readMap(body)
 	case frameAppend:
 		return d.appendEvent(body)
 	case frameLend:

@@ -24,6 +24,9 @@ type Work struct {
 
 	ImmediateAnswers bool // of a method: the network cannot commit its answers yet, so it sends them itself
 
+	Maps    []*messages.MapInfo // of a method: the actor's stored maps
+	ReadMap messages.MapReader  // nil if the call cannot read them
+
 	Blobs  Blobs                // if nil, the call cannot create blobs
 	Inputs []messages.Reference // the blobs that the worker gets as files; they must be pinned in the store
 

@@ -54,6 +54,9 @@ const (
 
 	frameBlob      byte = 16 // blobHeader, and a chunk of a new blob
 	frameArtifacts byte = 17 // sequence number, and a JSON object of handles
+
+	frameReadMap byte = 20 // from the worker: sequence number, and a range of a stored map as JSON
+	frameMapPage byte = 20 // to the worker: sequence number, and the entries of that range as JSON
 )
 
 const (
@@ -263,7 +266,7 @@ func readFrameHeader(r *bufio.Reader) (kind byte, bodySize int, err error) {
 		fits = size >= 1+strayHeader
 	case frameBlob:
 		fits = size >= 1+blobHeader && size <= 1+blobHeader+blobChunk
-	case frameChanges, frameProgress, frameArtifacts:
+	case frameChanges, frameProgress, frameArtifacts, frameReadMap:
 		fits = size >= 1+8
 	case frameAppend:
 		fits = size >= 1+appendHeader

@@ -239,6 +239,10 @@ const (
 	ActorsListProcedure = "/flow.v1.Actors/List"
 	// ActorsGetProcedure is the fully-qualified name of the Actors's Get RPC.
 	ActorsGetProcedure = "/flow.v1.Actors/Get"
+	// ActorsReadMapProcedure is the fully-qualified name of the Actors's ReadMap RPC.
+	ActorsReadMapProcedure = "/flow.v1.Actors/ReadMap"
+	// ActorsWatchProcedure is the fully-qualified name of the Actors's Watch RPC.
+	ActorsWatchProcedure = "/flow.v1.Actors/Watch"
 	// ActorsSetProcedure is the fully-qualified name of the Actors's Set RPC.
 	ActorsSetProcedure = "/flow.v1.Actors/Set"
 	// ActorsDeleteProcedure is the fully-qualified name of the Actors's Delete RPC.
@@ -3016,10 +3020,15 @@ type ActorsClient interface {
 	// Returns an actor's state, mailbox and reminders. Any actor ID is valid. If the actor has never
 	// been called, its state is empty.
 	Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
+	// Returns a page of the entries of an actor's stored map, in the order of their keys.
+	ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error)
+	// Waits for an actor's notifications. Fails with GONE if those after the offset were dropped or
+	// deleted.
+	Watch(context.Context, *connect.Request[messages.WatchActorRequest]) (*connect.Response[messages.WatchActorResponse], error)
 	// Replaces an actor's state. Fails with CONFLICT while one of the actor's calls is in progress.
 	Set(context.Context, *connect.Request[messages.SetActorRequest]) (*connect.Response[messages.ActorInfo], error)
-	// Deletes an actor's state and reminders. Fails with CONFLICT while one of the actor's calls is
-	// in progress.
+	// Deletes an actor's state, maps, notifications and reminders. Fails with CONFLICT while one of
+	// the actor's calls is in progress.
 	Delete(context.Context, *connect.Request[messages.DeleteActorRequest]) (*connect.Response[messages.ActorInfo], error)
 }
 
@@ -3046,6 +3055,18 @@ func NewActorsClient(httpClient connect.HTTPClient, baseURL string, opts ...conn
 			connect.WithSchema(actorsMethods.ByName("Get")),
 			connect.WithClientOptions(opts...),
 		),
+		readMap: connect.NewClient[messages.ReadMapRequest, messages.MapPage](
+			httpClient,
+			baseURL+ActorsReadMapProcedure,
+			connect.WithSchema(actorsMethods.ByName("ReadMap")),
+			connect.WithClientOptions(opts...),
+		),
+		watch: connect.NewClient[messages.WatchActorRequest, messages.WatchActorResponse](
+			httpClient,
+			baseURL+ActorsWatchProcedure,
+			connect.WithSchema(actorsMethods.ByName("Watch")),
+			connect.WithClientOptions(opts...),
+		),
 		set: connect.NewClient[messages.SetActorRequest, messages.ActorInfo](
 			httpClient,
 			baseURL+ActorsSetProcedure,
@@ -3063,10 +3084,12 @@ func NewActorsClient(httpClient connect.HTTPClient, baseURL string, opts ...conn
 
 // actorsClient implements ActorsClient.
 type actorsClient struct {
-	list   *connect.Client[messages.ListActorsRequest, messages.ListActorsResponse]
-	get    *connect.Client[messages.GetActorRequest, messages.ActorInfo]
-	set    *connect.Client[messages.SetActorRequest, messages.ActorInfo]
-	delete *connect.Client[messages.DeleteActorRequest, messages.ActorInfo]
+	list    *connect.Client[messages.ListActorsRequest, messages.ListActorsResponse]
+	get     *connect.Client[messages.GetActorRequest, messages.ActorInfo]
+	readMap *connect.Client[messages.ReadMapRequest, messages.MapPage]
+	watch   *connect.Client[messages.WatchActorRequest, messages.WatchActorResponse]
+	set     *connect.Client[messages.SetActorRequest, messages.ActorInfo]
+	delete  *connect.Client[messages.DeleteActorRequest, messages.ActorInfo]
 }
 
 // List calls flow.v1.Actors.List.
@@ -3077,6 +3100,16 @@ func (c *actorsClient) List(ctx context.Context, req *connect.Request[messages.L
 // Get calls flow.v1.Actors.Get.
 func (c *actorsClient) Get(ctx context.Context, req *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error) {
 	return c.get.CallUnary(ctx, req)
+}
+
+// ReadMap calls flow.v1.Actors.ReadMap.
+func (c *actorsClient) ReadMap(ctx context.Context, req *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error) {
+	return c.readMap.CallUnary(ctx, req)
+}
+
+// Watch calls flow.v1.Actors.Watch.
+func (c *actorsClient) Watch(ctx context.Context, req *connect.Request[messages.WatchActorRequest]) (*connect.Response[messages.WatchActorResponse], error) {
+	return c.watch.CallUnary(ctx, req)
 }
 
 // Set calls flow.v1.Actors.Set.
@@ -3096,10 +3129,15 @@ type ActorsHandler interface {
 	// Returns an actor's state, mailbox and reminders. Any actor ID is valid. If the actor has never
 	// been called, its state is empty.
 	Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
+	// Returns a page of the entries of an actor's stored map, in the order of their keys.
+	ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error)
+	// Waits for an actor's notifications. Fails with GONE if those after the offset were dropped or
+	// deleted.
+	Watch(context.Context, *connect.Request[messages.WatchActorRequest]) (*connect.Response[messages.WatchActorResponse], error)
 	// Replaces an actor's state. Fails with CONFLICT while one of the actor's calls is in progress.
 	Set(context.Context, *connect.Request[messages.SetActorRequest]) (*connect.Response[messages.ActorInfo], error)
-	// Deletes an actor's state and reminders. Fails with CONFLICT while one of the actor's calls is
-	// in progress.
+	// Deletes an actor's state, maps, notifications and reminders. Fails with CONFLICT while one of
+	// the actor's calls is in progress.
 	Delete(context.Context, *connect.Request[messages.DeleteActorRequest]) (*connect.Response[messages.ActorInfo], error)
 }
 
@@ -3122,6 +3160,18 @@ func NewActorsHandler(svc ActorsHandler, opts ...connect.HandlerOption) (string,
 		connect.WithSchema(actorsMethods.ByName("Get")),
 		connect.WithHandlerOptions(opts...),
 	)
+	actorsReadMapHandler := connect.NewUnaryHandler(
+		ActorsReadMapProcedure,
+		svc.ReadMap,
+		connect.WithSchema(actorsMethods.ByName("ReadMap")),
+		connect.WithHandlerOptions(opts...),
+	)
+	actorsWatchHandler := connect.NewUnaryHandler(
+		ActorsWatchProcedure,
+		svc.Watch,
+		connect.WithSchema(actorsMethods.ByName("Watch")),
+		connect.WithHandlerOptions(opts...),
+	)
 	actorsSetHandler := connect.NewUnaryHandler(
 		ActorsSetProcedure,
 		svc.Set,
@@ -3140,6 +3190,10 @@ func NewActorsHandler(svc ActorsHandler, opts ...connect.HandlerOption) (string,
 			actorsListHandler.ServeHTTP(w, r)
 		case ActorsGetProcedure:
 			actorsGetHandler.ServeHTTP(w, r)
+		case ActorsReadMapProcedure:
+			actorsReadMapHandler.ServeHTTP(w, r)
+		case ActorsWatchProcedure:
+			actorsWatchHandler.ServeHTTP(w, r)
 		case ActorsSetProcedure:
 			actorsSetHandler.ServeHTTP(w, r)
 		case ActorsDeleteProcedure:
@@ -3159,6 +3213,14 @@ func (UnimplementedActorsHandler) List(context.Context, *connect.Request[message
 
 func (UnimplementedActorsHandler) Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.Get is not implemented"))
+}
+
+func (UnimplementedActorsHandler) ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.ReadMap is not implemented"))
+}
+
+func (UnimplementedActorsHandler) Watch(context.Context, *connect.Request[messages.WatchActorRequest]) (*connect.Response[messages.WatchActorResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.Watch is not implemented"))
 }
 
 func (UnimplementedActorsHandler) Set(context.Context, *connect.Request[messages.SetActorRequest]) (*connect.Response[messages.ActorInfo], error) {

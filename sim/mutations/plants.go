@@ -201,6 +201,8 @@ func mutations() []mutation {
 		{bug: plant.TurnInputsMove, pkg: "sim", test: statefulWalk},
 		{bug: plant.FencedAttemptCommits, pkg: "sim", test: statefulWalk},
 		{bug: plant.SubmitOnFailure, pkg: "sim", test: statefulWalk},
+		{bug: plant.NotifyOnFailure, pkg: "sim", test: statefulWalk},
+		{bug: plant.MapReadIgnoresTag, pkg: "sim", test: statefulWalk},
 		{bug: plant.TagIsCounter, pkg: "sim", test: statefulWalk},
 		{bug: plant.PermitFreedOnSuspend, pkg: "sim", test: statefulWalk},
 		{bug: plant.PermitFreedOnAbort, pkg: "sim", test: statefulWalk},

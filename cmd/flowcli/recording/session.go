@@ -56,7 +56,7 @@ func Load(ctx context.Context, config Config) (manifest string, err error) {
 // Session is a worker with imported code.
 type Session struct {
 	config  Config
-	net     *client.Client // only downloads blobs
+	net     *client.Client // only reads blobs and stored maps
 	gateway *gateway
 	worker  *worker.Local
 }
@@ -106,6 +106,7 @@ func (s *Session) Run(ctx context.Context, r *messages.Recording, f *Function, p
 	} else {
 		w.Kind = f.Kind
 	}
+	w.ReadMap = s.mapReader(ctx, r)
 	blobs := Blobs(w)
 	defer func() {
 		for _, h := range blobs {

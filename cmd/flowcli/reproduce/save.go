@@ -26,6 +26,7 @@ type savedRecording struct {
 	Call      map[string]any  `json:"call"`
 	Arguments json.RawMessage `json:"arguments"`
 	Context   json.RawMessage `json:"context"`
+	MapReads  json.RawMessage `json:"map_reads,omitempty"`
 }
 
 // savedCode locates a function. Its paths are relative to the recording's directory.
@@ -136,6 +137,7 @@ func (r *reproduction) encode(w worker.Work, code *source.LocalCode) ([]byte, er
 		saved.Call["error"] = recording.Summary(call.Error)
 	}
 	saved.Arguments, saved.Context = w.JSON()
+	saved.MapReads = json.RawMessage(r.recording.MapReads)
 	for _, path := range code.Paths {
 		saved.Code.Paths = append(saved.Code.Paths, relative(path))
 	}

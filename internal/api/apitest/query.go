@@ -31,6 +31,14 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 			return nil, err
 		}
 		response.CallBlobs = named
+	case q.GetMap() != nil:
+		page, err := partition.ReadMap(state, q.GetMap())
+		response.Map = page
+		return response, err
+	case q.GetNotifications() != nil:
+		page, err := partition.Notifications(state, q.GetNotifications())
+		response.Notifications = page
+		return response, err
 	case q.GetBlobs() != nil:
 		response.Blobs = values.Blobs(state, q.GetBlobs())
 	case q.GetCalls() != nil:

@@ -92,6 +92,8 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, e *endpoint, res
 	switch {
 	case len(rest) > 3:
 		return false
+	case at < 0 && len(rest) == 1 && r.Method == http.MethodGet && r.URL.Query().Has(messages.ActorIDArgument) && e.hasClass(rest[0]):
+		s.watch(w, r, e.processor.Name+"."+rest[0], r.URL.Query().Get(messages.ActorIDArgument))
 	case at < 0:
 		if s.mayRead(w, r, e) {
 			refuse(w, http.StatusNotFound, "not_found", e.path+" has no function "+rest[0]+"; available functions: "+cmp.Or(e.names(), "none")+". To serve a function, add a socket for it: flowcli add socket")

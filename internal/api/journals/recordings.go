@@ -60,13 +60,13 @@ func (r *Recordings) checkLevel(op, subject string) error {
 // call's own values.
 func (r *Recordings) addValues(ctx context.Context, id messages.CallID, recording *messages.Recording, call *messages.Call, first bool) (err error) {
 	if call.Log = nil; !first {
-		call.Arguments, call.Result, call.Output, call.Artifacts, call.SeenState = nil, nil, nil, nil, nil
+		call.Arguments, call.Result, call.Output, call.Artifacts, call.SeenState, call.SeenEntries = nil, nil, nil, nil, nil, nil
 		recording.State, recording.Checkpoint = "", ""
 	}
 	if recording.Call, err = r.service.calls.Describe(ctx, call); err != nil {
 		return err
 	}
-	places := []*[]byte{&call.SeenState}
+	places := []*[]byte{&call.SeenState, &call.SeenEntries}
 	for _, turn := range append(slices.Clone(recording.Turns), recording.OpenTurn) {
 		for _, input := range turn.GetInputs() {
 			places = append(places, &input.Value)
@@ -84,6 +84,7 @@ func (r *Recordings) addValues(ctx context.Context, id messages.CallID, recordin
 		*place = messages.ExportBlobs(*place, id)
 	}
 	recording.State = cmp.Or(string(call.SeenState), recording.State)
+	recording.MapReads = string(call.SeenEntries)
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/api/admission"
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/api/blobs"
 	"github.com/elasticcode/flow/internal/api/rpc"
@@ -23,6 +24,8 @@ import (
 type Actors struct {
 	service
 	blobs *blobs.Service
+
+	watching admission.InFlight // separate from the requests that wait for results, so that watchers cannot displace them
 }
 
 // class is an actor class in a processor.

@@ -26,7 +26,7 @@ type service struct {
 // New creates the services. api.New registers them.
 func New(cluster backend.Cluster, reads *backend.Reader, stored *blobs.Service) (*Mailboxes, *Actors) {
 	s := service{cluster, reads}
-	return &Mailboxes{s}, &Actors{s, stored}
+	return &Mailboxes{s}, &Actors{service: s, blobs: stored}
 }
 
 // query performs a linearizable read of a partition.

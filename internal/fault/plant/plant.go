@@ -149,6 +149,12 @@ const (
 	KeyRecordLeaks       Bug = "key-record-leaks"        // an idle key keeps its record
 )
 
+// Bugs in stored maps and notifications.
+const (
+	MapReadIgnoresTag Bug = "map-read-ignores-tag" // a read-only method gets the latest entries instead of those of its state
+	NotifyOnFailure   Bug = "notify-on-failure"    // a failed method's notifications are committed
+)
+
 // CommitIgnoresParent makes a stored repository accept a commit whose parent is not the latest commit.
 const CommitIgnoresParent Bug = "commit-ignores-parent"
 

@@ -40,8 +40,8 @@ func methodSocket(ctx *apply.Context, scope uint32, method string) (*socket.Sock
 	return k, ok && k.Stage == socket.Open && k.Class == scope
 }
 
-// saveState writes an actor's state, unless its class was removed.
-func saveState(ctx *apply.Context, id keyed.ID, state actor.State) {
+// saveState writes an actor's state and the changes of its maps, unless its class was removed.
+func saveState(ctx *apply.Context, id keyed.ID, state actor.State, writes ...*messages.MapWrites) {
 	class, ok := actor.LoadClass(ctx.Tx, id.Scope)
 	if !ok {
 		return
@@ -51,6 +51,7 @@ func saveState(ctx *apply.Context, id keyed.ID, state actor.State) {
 		class.Save(ctx.Tx)
 	}
 	exchangeStateBlobs(ctx, id, state.JSON)
+	writeMaps(ctx, id, writes)
 	state.Save(ctx.Tx, id)
 }
 
@@ -62,6 +63,8 @@ func deleteActor(ctx *apply.Context, id keyed.ID, running uint64) {
 	dropExpiry(ctx, id)
 	if class, ok := actor.LoadClass(ctx.Tx, id.Scope); ok && actor.Exists(ctx.Tx, id) {
 		exchangeStateBlobs(ctx, id, nil)
+		deleteMaps(ctx, id)
+		deleteNotifications(ctx, id)
 		actor.Delete(ctx.Tx, id)
 		class.Actors--
 		class.Save(ctx.Tx)
@@ -239,6 +242,8 @@ func PurgeClass(ctx *apply.Context, t timer.Timer, budget int) int {
 		} else if id, ok := actor.ExpiryOf(key); ok {
 			dropExpiry(ctx, id)
 		} else if id, ok := actor.StateOf(key); ok {
+			deleteMaps(ctx, id)
+			deleteNotifications(ctx, id)
 			work += purgeState(ctx, id)
 		} else {
 			ctx.Tx.Delete(key)

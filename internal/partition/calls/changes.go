@@ -26,6 +26,9 @@ func badResult(format string, args ...any) *messages.Failure {
 // checkChanges returns why a method's changes cannot be committed, or nil. It writes nothing. The
 // requests of a durable method belong to its journal, and are not checked here.
 func checkChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) *messages.Failure {
+	if f := checkWrites(ctx, rec, c); f != nil {
+		return f
+	}
 	if rec.Kind == messages.FunctionKind_FUNCTION_READONLY_METHOD {
 		if len(c.State)+len(c.Requests)+len(c.Reminders) > 0 || c.DeleteState {
 			return &messages.Failure{Type: messages.FailureReadOnly, Message: "a read-only method cannot change state, submit calls or set reminders"}
@@ -129,8 +132,9 @@ func commitChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) {
 	}
 	if len(c.State) > 0 {
 		saveState(ctx, id, actor.State{Tag: messages.StateTag(rec.ID(), rec.Attempt), Updated: ctx.Now,
-			Affinity: rec.Affinity, Node: rec.Node, Slot: rec.Slot, JSON: c.State})
+			Affinity: rec.Affinity, Node: rec.Node, Slot: rec.Slot, JSON: c.State}, c.Maps...)
 	}
+	notify(ctx, id, c.Notifications)
 	for _, r := range c.Reminders {
 		if previous, ok := actor.LoadReminder(ctx.Tx, id, r.Method); ok {
 			cancelReminder(ctx, previous, rec.Seq, "the actor replaced or cancelled the reminder")

@@ -131,6 +131,9 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 		ctx.Journals.StallStep(ctx, k, rec, c.Failure.GetMessage())
 		return
 	}
+	if plant.On(plant.NotifyOnFailure) && c.Outcome == messages.Outcome_EXCEPTION && len(ActorState(ctx.Tx, rec)) > 0 {
+		commitChanges(ctx, rec, &messages.Changes{Notifications: c.Changes.GetNotifications()})
+	}
 	if plant.On(plant.SubmitOnFailure) && c.Outcome == messages.Outcome_EXCEPTION {
 		sendRequests(ctx, rec, c.Changes.GetRequests())
 	}
@@ -144,6 +147,7 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	case messages.Outcome_OK:
 		Finish(ctx, k, rec, c)
 	case messages.Outcome_BAD_RESULT, messages.Outcome_SUSPENDED, messages.Outcome_STALLED, messages.Outcome_TURN_CANCELLED:
+		keepSeenEntries(ctx, rec, c.SeenEntries)
 		Fail(ctx, k, rec, FailureOf(ctx, c, "bad_result"))
 	case messages.Outcome_TIMEOUT:
 		retryOrFail(ctx, k, rec, c, FailureOf(ctx, c, "timeout"))
@@ -273,6 +277,7 @@ func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *mess
 	rec.Tries++
 	retries, first := policy(ctx, k, rec)
 	if int64(rec.Tries) > retries || isFinal(ctx, k, rec, f) {
+		keepSeenEntries(ctx, rec, c.SeenEntries)
 		Fail(ctx, k, rec, f)
 		return
 	}

@@ -76,6 +76,7 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 	ctx.Leased++
 	start := startEffect(ctx.Group, k, p, l, lease, rec, former, args)
 	addStored(ctx.Tx, start, rec, state)
+	leaseMaps(ctx, start, rec)
 	if rec.Journaled() {
 		ctx.Journals.Leased(ctx, p, rec, start, warm)
 	}
@@ -163,6 +164,9 @@ func StartAgain(view kv.View, k *socket.Socket, p *processor.Processor, l *slot.
 	}
 	start := startEffect(rec.ID().Partition(), k, p, l, lease, rec, former, call.Arguments(view, rec))
 	addStored(view, start, rec, stateOf(view, rec))
+	if rec.Kind.Method() {
+		addMaps(view, apply.LoadPartition(view).Level, start, rec)
+	}
 	return start
 }
 

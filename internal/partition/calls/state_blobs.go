@@ -82,6 +82,7 @@ func releaseSnapshot(ctx *apply.Context, rec *call.Record) {
 	if !isReader(rec) {
 		return
 	}
+	releaseMaps(ctx, rec)
 	if state, ok := actor.LoadSnapshot(ctx.Tx, rec.Seq); ok {
 		actor.DeleteSnapshot(ctx.Tx, rec.Seq)
 		values.Exchange(ctx, stateOwner(ctx, keyed.Of(rec.Call)), nil, messages.BlobsIn(state.JSON))

@@ -236,11 +236,11 @@ func keep(ctx *apply.Context, r messages.Reference, text []byte) bool {
 
 // ReferencesOf gives the references that a call holds.
 func ReferencesOf(ctx *apply.Context, rec *call.Record) []messages.Reference {
-	if !rec.Large && !rec.HasArtifacts && len(rec.SeenState) == 0 {
+	if !rec.Large && !rec.HasArtifacts && len(rec.SeenState)+len(rec.SeenEntries) == 0 {
 		return nil // nearly always, and what is not read costs nothing
 	}
 	refs := call.Arguments(ctx.Tx, rec).References()
-	return append(refs, messages.References(call.Result(ctx.Tx, rec), call.Output(ctx.Tx, rec), call.Artifacts(ctx.Tx, rec), rec.SeenState)...)
+	return append(refs, messages.References(call.Result(ctx.Tx, rec), call.Output(ctx.Tx, rec), call.Artifacts(ctx.Tx, rec), rec.SeenState, rec.SeenEntries)...)
 }
 
 func mustValue(ctx *apply.Context, r messages.Reference) *value.Value {

@@ -5,6 +5,7 @@ const { marked } = require('elasticcode/lib/arrays.cjs');
 const { Directory, File } = require('elasticcode/lib/files.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
 const { Originals, draft, hasStoredBlobs, send } = require('./stored.cjs');
+const { Writes, declareMaps } = require('./writes.cjs');
 
 /** Throws if a value would have another type after it is stored and loaded. @param {any} value @param {string} path */
 function checkPlain(value, path) {
@@ -24,6 +25,9 @@ class Activation {
     transaction.constructing = true;
     this.instance = new transaction.actor();
     transaction.constructing = false;
+    this.maps = declareMaps(this.instance);
+    /** Those of the running method. @type {InstanceType<typeof Writes> | undefined} */
+    this.writes = undefined;
     /** The properties that the constructor gives a value. @type {string[]} */
     this.preset = [];
     this.preset = this.names().filter((name) => this.instance[name] !== undefined);
@@ -56,6 +60,14 @@ class Activation {
     return encoded;
   }
 
+  /**
+   * Lets a method use stored maps and notify. It precedes load().
+   * @param {InstanceType<typeof import('./transaction.cjs').Transaction>} transaction @param {import('./writes.cjs').Context} context @param {string} tag
+   */
+  begin(transaction, context, tag) {
+    this.writes = transaction.writes = new Writes(this.runner, this.instance, this.maps, context, tag);
+  }
+
   /** Reports whether an instance that has been used can load a state. @param {Record<string, unknown>} [stored] */
   canLoad(stored = {}) {
     return this.defaults !== '' || this.preset.every((name) => Object.hasOwn(stored, name));
@@ -80,8 +92,10 @@ class Activation {
    * @param {boolean} initial whether values from the constructor count as a change until they are stored
    */
   changed(initial) {
+    const required = this.writes?.finish(checkPlain);
+    this.writes = undefined;
     const state = this.encode();
-    const text = state.text === this.state && !(initial && this.hasInitial) ? '' : send(this.runner, state);
+    const text = state.text === this.state && !required && !(initial && this.hasInitial) ? '' : send(this.runner, state);
     if (hasStoredBlobs(state)) for (const name of this.names()) delete this.instance[name]; // an idle instance must not use their memory
     return text;
   }

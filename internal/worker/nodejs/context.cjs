@@ -45,6 +45,7 @@ function thisCall(runner) {
     // A step's closure may use the value that its durable function got.
     emit: (value) => require('./items.cjs').emit(runner, execution && runner.current.step ? runner.current : origin, value),
     remind: (method, when) => ofActor('remind').remind(method, when),
+    notify: (value) => ofActor('notify').notify(value),
     deleteState: () => ofActor('deleteState').deleteState(),
   };
 }

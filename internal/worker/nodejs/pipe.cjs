@@ -10,6 +10,7 @@ const ANSWERS = 4;
 const MAX_FRAME = (64 << 20) + (1 << 20);
 const PIECE = 64 << 10; // a pipe's capacity
 const [HELLO, STAYS, APPENDED] = [2, 4, 5];
+const [READ_MAP, MAP_PAGE] = [20, 20];
 const [READY, BEGUN, RESULT, DONE, LEFT, LEND, WANT, STRAY, CHANGES, APPEND, PROGRESS, BLOB, ARTIFACTS] = [1, 2, 3, 4, 5, 6, 7, 12, 13, 14, 15, 16, 17];
 const [OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS] = [1, 2, 5, 6, 7, 8, 9, 100, 101];
 const IDS = 36; // bytes of an id
@@ -62,6 +63,9 @@ const [SEQ, CALL, TRACKING, TARGET] = [5, 13, 13 + IDS, 13 + 2 * IDS + 4]; // fi
 // instructions.
 const viewOf = (/** @type {Buffer} */ data) => new DataView(data.buffer, data.byteOffset, data.length);
 
+/** Reports whether a frame responds to one that a call has sent. @param {number} type */
+const isResponse = (type) => type === APPENDED || type === MAP_PAGE;
+
 /** Received requests, parsed in place. The fields describe the one that was taken last. */
 class Requests {
   constructor() {
@@ -75,6 +79,7 @@ class Requests {
     /** The IDs of the current call, by their offset, if its frame may have been overwritten. @type {Record<number, string> | null} */
     this.pinned = null;
     this.stays = false; // the node will not recall it
+    this.response = ''; // the body of the frame that takeAppended() has removed
     /** @type {Target} */
     this.target = { bytes: Buffer.alloc(0), attempt: '', name: '', socket: '', trace: '', traceState: '', tries: 0, crashes: 0, lost: 0, maxRetries: 0 };
   }
@@ -118,7 +123,7 @@ class Requests {
   take() {
     const { view, end: at } = this;
     if (at + 4 > this.filled || at + 4 + view.getUint32(at) > this.filled) return false;
-    if (view.getUint8(at + 4) === APPENDED) {
+    if (isResponse(view.getUint8(at + 4))) {
       this.end += 4 + view.getUint32(at); // its call has ended
       return this.take();
     }
@@ -140,11 +145,12 @@ class Requests {
     this.pinned ??= { [CALL]: this.call, [TRACKING]: this.tracking };
   }
 
-  /** Removes the current call's appended frame, and reports whether it has arrived. Other frames stay. */
+  /** Removes the current call's appended frame or page, and reports whether it has arrived. Other frames stay. */
   takeAppended() {
     const { view } = this;
     for (let at = this.end, next; at + 4 <= this.filled && (next = at + 4 + view.getUint32(at)) <= this.filled; at = next) {
-      if (view.getUint8(at + 4) !== APPENDED || Number(view.getBigUint64(at + SEQ)) !== this.seq) continue;
+      if (!isResponse(view.getUint8(at + 4)) || Number(view.getBigUint64(at + SEQ)) !== this.seq) continue;
+      this.response = this.data.toString('utf8', at + SEQ + 8, next);
       this.data.copyWithin(at, next, this.filled);
       this.filled -= next - at;
       return true;
@@ -253,6 +259,9 @@ function writeFrame(type, seq, ...parts) {
 /** Sends what a call commits with its end. @param {number} seq @param {string} json */
 const writeChanges = (seq, json) => writeFrame(CHANGES, seq, Buffer.from(json));
 
+/** Requests a page of a stored map. @param {number} seq @param {string} json */
+const writeMapRead = (seq, json) => writeFrame(READ_MAP, seq, Buffer.from(json));
+
 /** Sends the progress report to store with a call's end. @param {number} seq @param {Buffer} report */
 const writeProgress = (seq, report) => writeFrame(PROGRESS, seq, report);
 
@@ -289,5 +298,5 @@ const writeWant = () => writeAll(ANSWERS, Buffer.from([0, 0, 0, 1, WANT]));
 
 module.exports = {
   REQUESTS, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS,
-  Requests, readAll, readHello, writeAll, writeBegun, writeAnswer, writeAppend, writeArtifacts, writeBlob, writeChanges, writeProgress, writeStray, writeReady, writeLend, writeWant,
+  Requests, readAll, readHello, writeAll, writeBegun, writeAnswer, writeAppend, writeArtifacts, writeBlob, writeChanges, writeMapRead, writeProgress, writeStray, writeReady, writeLend, writeWant,
 };

@@ -256,7 +256,7 @@ class Runner {
     }
   }
 
-  /** Waits until the node has committed the running call's items, or the call is interrupted. @returns {Promise<void>} */
+  /** Waits until the node has committed the running call's items or sent a page, or the call is interrupted. @returns {Promise<string>} the page */
   appended() {
     const { signal } = this.aborts;
     return new Promise((resolve) => {
@@ -264,7 +264,7 @@ class Runner {
         this.receive = null;
         this.listen().pause();
         signal.removeEventListener('abort', done);
-        resolve();
+        resolve(this.requests.response);
       };
       this.receive = () => void (this.requests.takeAppended() && done());
       this.requests.pin();

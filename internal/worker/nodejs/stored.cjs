@@ -4,7 +4,7 @@
 const { createHash, randomBytes } = require('node:crypto');
 const fs = require('node:fs');
 const { BLOB_PATH, handleOf, storedHandle, unnamedBlobs } = require('elasticcode/lib/tags.cjs');
-const { encode } = require('elasticcode/lib/values.cjs');
+const { BadResult, encode } = require('elasticcode/lib/values.cjs');
 const { readAll } = require('./pipe.cjs');
 
 const MAX_STATE = 256 << 10; // bytes of JSON; MaxState of package messages
@@ -92,8 +92,8 @@ class Originals {
  * @returns {Draft}
  */
 function draft(runner, value, what, originals, loaded = false) {
-  /** @param {number | undefined} maxInline @param {number} most */
-  const write = (maxInline, most) => {
+  /** @param {number | undefined} maxInline */
+  const write = (maxInline) => {
     const outgoing = { ...runner.blobs.outgoing(false), maxInline };
     const find = originals?.finder();
     /** @type {Draft['contents']} */
@@ -106,11 +106,15 @@ function draft(runner, value, what, originals, loaded = false) {
       contents.set(url, content);
       return handleOf(url, content);
     };
-    return { text: encode(value, what, most, outgoing), contents };
+    return { text: encode(value, what, Infinity, outgoing), contents };
   };
   // Small blobs stay inline if they all fit, because a durable method cannot read stored ones.
-  const first = write(MAX_STATE, Infinity);
-  return first.text.length * 3 <= MAX_STATE || Buffer.byteLength(first.text) <= MAX_STATE ? first : write(undefined, MAX_STATE);
+  const first = write(MAX_STATE);
+  if (first.text.length * 3 <= MAX_STATE || Buffer.byteLength(first.text) <= MAX_STATE) return first;
+  const second = write(undefined);
+  const size = Buffer.byteLength(second.text);
+  if (size > MAX_STATE) throw new BadResult(`${what} is too large: ${size} bytes of JSON (limit ${MAX_STATE})${what === 'state' ? '; put large collections in a StoredMap' : ''}`);
+  return second;
 }
 
 /** @param {Draft} draft */

@@ -44,6 +44,8 @@ class Transaction {
     this.requests = [];
     /** @type {Map<string, object>} */
     this.reminders = new Map();
+    /** Set once the actor is constructed. @type {InstanceType<typeof import('./writes.cjs').Writes> | undefined} */
+    this.writes = undefined;
     this.deleted = false;
     this.constructing = false;
     this.closed = false;
@@ -83,6 +85,22 @@ class Transaction {
     this.reminders.set(method, { method, after: delay(after), every: delay(every ?? 0) });
   }
 
+  /** @param {unknown} value */
+  notify(value) {
+    this.#checkedWrites().notify(value);
+  }
+
+  /** @param {string} name */
+  openMap(name) {
+    return this.#checkedWrites().open(name);
+  }
+
+  #checkedWrites() {
+    if (!this.writes) throw new BadResult("an actor's constructor runs each time the actor is loaded, so it cannot use stored maps or notify; do that in a method");
+    this.checkChange();
+    return this.writes;
+  }
+
   deleteState() {
     this.checkChange();
     this.deleted = true;
@@ -97,6 +115,7 @@ class Transaction {
   /** Returns the members of the changes frame that concern the actor. @param {string} state empty if unchanged */
   actorChanges(state) {
     const members = this.deleted ? ['"delete_state":true'] : state ? [`"state":${state}`] : [];
+    if (this.writes && !this.deleted) members.push(...this.writes.members(state !== ''));
     if (this.reminders.size) members.push(`"reminders":${JSON.stringify([...this.reminders.values()])}`);
     return members;
   }
@@ -106,7 +125,7 @@ class Transaction {
     const { requests } = this;
     const members = this.actorChanges(state);
     if (readonly && (members.length || requests.length))
-      throw new ReadOnly(`the method is @readonly, but it ${requests.length ? 'submitted a call' : this.reminders.size ? 'set a reminder' : "changed the actor's state"}`);
+      throw new ReadOnly(`the method is @readonly, but it ${requests.length ? 'submitted a call' : this.reminders.size ? 'set a reminder' : this.writes?.notifications.length ? 'sent a notification' : "changed the actor's state"}`);
     if (requests.length > MAX_REQUESTS) throw new BadResult(`the method submitted ${requests.length} calls (limit ${MAX_REQUESTS}); submit the calls together as one workflow, or add @durable to the method`);
     const size = requests.reduce((sum, request) => sum + sizeOf(request), 0);
     if (size > MAX_VALUE) throw new BadResult(`the arguments of the submitted calls are too large: ${size} bytes of JSON (limit ${MAX_VALUE})`);

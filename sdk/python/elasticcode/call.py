@@ -387,8 +387,17 @@ class Call:
         else:
             transaction.remind(name, after=_time.milliseconds(after, "after"))
 
+    def notify(self, value: Any) -> None:
+        """Sends a value to the clients that `watch` this actor. It is stored when the method commits, exactly once and
+        in order. The value cannot contain files or large binary data.
+        """
+        transaction = _of_actor("notify()")
+        if not hasattr(transaction, "notify"):
+            raise Refused("upgrade required: this node does not support notify()")
+        transaction.notify(value)
+
     def delete_state(self) -> None:
-        """Deletes this actor's state and reminders when the method commits. The next call starts with a new instance."""
+        """Deletes this actor's state, maps, notifications and reminders when the method commits. The next call starts with a new instance."""
         _of_actor("delete_state()").delete_state()
 
     # Durable functions

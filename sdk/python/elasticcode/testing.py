@@ -86,6 +86,8 @@ class Local(_client.Here):
         scheduler = self._scheduler
         if method in _schedules.METHODS:
             return self._schedules.ask(method, request)
+        if method == "Actors/Watch":
+            return scheduler.notifications((request["class"], request["actorId"]), request["offset"], wait)
         if method == "Tasks/FindCalls":
             keyed = self._keyed.get(request["key"], {}).values()
             return {"calls": [{"id": found.id, "name": found.socket or None, "isWorkflow": not found.socket} for _, found in keyed]}

@@ -90,6 +90,8 @@ export interface Methods {
   "Mailboxes/Update": { request: UpdateMailboxRequest; response: Mailbox };
   "Actors/List": { request: ListActorsRequest; response: ListActorsResponse };
   "Actors/Get": { request: GetActorRequest; response: ActorInfo };
+  "Actors/ReadMap": { request: ReadMapRequest; response: MapPage };
+  "Actors/Watch": { request: WatchActorRequest; response: WatchActorResponse };
   "Actors/Set": { request: SetActorRequest; response: ActorInfo };
   "Actors/Delete": { request: DeleteActorRequest; response: ActorInfo };
   "Journals/Get": { request: GetJournalRequest; response: Journal };
@@ -2181,6 +2183,7 @@ export interface ActorInfo {
   slot?: string;
   mailbox?: Mailbox;
   reminders?: ReminderInfo[];
+  maps?: MapInfo[];
 }
 
 export interface ReminderInfo {
@@ -2190,9 +2193,58 @@ export interface ReminderInfo {
   every?: string;
 }
 
+export interface MapInfo {
+  name?: string;
+  entries?: string;
+  size?: string;
+}
+
 export interface GetActorRequest {
   class?: string;
   actorId?: string;
+}
+
+export interface ReadMapRequest {
+  class?: string;
+  actorId?: string;
+  range?: MapRange;
+}
+
+export interface MapRange {
+  map?: string;
+  key?: string;
+  start?: string;
+  stop?: string;
+  after?: string;
+  reverse?: boolean;
+  limit?: number;
+}
+
+export interface MapPage {
+  entries?: MapEntry[];
+  more?: boolean;
+}
+
+export interface MapEntry {
+  key?: string;
+  value?: string;
+}
+
+export interface WatchActorRequest {
+  class?: string;
+  actorId?: string;
+  offset?: string;
+  timeout?: string;
+}
+
+export interface WatchActorResponse {
+  notifications?: Notification[];
+  nextOffset?: string;
+}
+
+export interface Notification {
+  value?: string;
+  offset?: string;
 }
 
 export interface SetActorRequest {
@@ -2321,6 +2373,7 @@ export interface Recording {
   checkpoint?: string;
   state?: string;
   laterState?: boolean;
+  mapReads?: string;
   turns?: Turn[];
   nextTurn?: number;
   openTurn?: Turn;

@@ -6,6 +6,7 @@
 //	A/c/ scope(4)                 Class
 //	A/m/ scope(4) method          the ID of the method's socket
 //	A/d/ ID                       the number of delayed calls that are not reminders
+//	A/f/ ID                       Feed
 //	A/r/ ID method                Reminder
 //	A/s/ ID                       State
 //	A/v/ seq(8)                   a snapshot: the State that a running read-only call uses

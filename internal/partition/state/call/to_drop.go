@@ -87,5 +87,7 @@ func (r *Record) setBytes(field protowire.Number, text []byte) {
 		r.Tags = append(r.Tags, string(text))
 	case 260:
 		r.SeenState = text
+	case 310:
+		r.SeenEntries = text
 	}
 }

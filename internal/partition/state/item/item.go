@@ -5,6 +5,8 @@
 //	I/h/ seq(8)             Stream
 //	I/c/ seq(8)             the checkpoint
 //	I/p/ seq(8) offset(8)   a page: the items from that offset on, each with its length
+//
+// The streams of actors have the same form. Their numbers have the bit OfActor.
 package item
 
 import (
@@ -22,6 +24,9 @@ const (
 	checkpoints = "I/c/"
 	pages       = "I/p/"
 )
+
+// OfActor distinguishes the number of an actor's stream from the seq of a call.
+const OfActor = 1 << 63
 
 // minPage is the size below which new items extend the last page. It bounds the number of pages.
 const minPage = 4 << 10
@@ -66,6 +71,11 @@ func (s *Stream) Save(tx kv.Tx) {
 // Append stores items, and drops the oldest pages beyond messages.MaxItemBytes. It returns the
 // blobs of the dropped items. The caller saves the stream.
 func (s *Stream) Append(tx kv.Tx, items [][]byte) (dropped []messages.Reference) {
+	return s.AppendUpTo(tx, items, messages.MaxItemBytes)
+}
+
+// AppendUpTo is like Append, with another limit.
+func (s *Stream) AppendUpTo(tx kv.Tx, items [][]byte, maxBytes uint64) (dropped []messages.Reference) {
 	if len(items) == 0 {
 		return nil
 	}
@@ -82,7 +92,7 @@ func (s *Stream) Append(tx kv.Tx, items [][]byte) (dropped []messages.Reference)
 	tx.Set(s.pageKey(s.lastPage), page)
 	s.Next += uint64(len(items))
 	s.Bytes += uint64(len(page) - before)
-	for s.Bytes > messages.MaxItemBytes {
+	for s.Bytes > maxBytes {
 		dropped = append(dropped, s.dropPage(tx)...)
 	}
 	return dropped

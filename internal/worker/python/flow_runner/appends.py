@@ -1,4 +1,4 @@
-"""Sends the items and checkpoints of an attempt."""
+"""Sends the items and checkpoints of an attempt, and its reads of stored maps."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from _thread import allocate_lock  # threading is slow to import
 
 from .bundled._durable._draft import Draft
 from .bundled._durable._transaction import Rejected
-from .pipe import APPEND, APPEND_FRAME, APPENDED, LENGTH, receive, send
+from .pipe import APPEND, APPEND_FRAME, APPENDED, LENGTH, MAP_FRAME, MAP_PAGE, READ_MAP, receive, send
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -27,6 +27,7 @@ class Appender:
         self.pending = b""  # the checkpoint that waits for the next item
         self.frames = self.size = 0  # since the last wait
         self.closed = False
+        self.reading = False
         self.lock = allocate_lock()  # the function's threads may set checkpoints
 
     def checkpoint(self, value: Any) -> None:
@@ -52,6 +53,18 @@ class Appender:
                 raise Rejected("emit() cannot be used after the call has ended, or in a child process")
             if self.append(draft.send(self.runner.results.store), b""):
                 self.wait_for_items()
+
+    def read_map(self, query: bytes) -> bytes:
+        """Returns the JSON of a page."""
+        with self.lock:
+            if self.closed:
+                raise Rejected("a StoredMap cannot be read after the method has ended")
+            if self.reading:  # an exception has interrupted the previous read
+                self.wait()
+            self.send(MAP_FRAME.pack(MAP_FRAME.size - 4 + len(query), READ_MAP, self.seq) + query, True)
+            self.reading = True
+            page, self.reading = self.wait(), False
+            return page
 
     def flush(self) -> None:
         """Waits until the submitted calls are durable. After a checkpoint, the next attempt would not submit them."""
@@ -111,10 +124,10 @@ class Appender:
     def send(self, frame: bytes, waits: bool) -> None:
         send(frame)
 
-    def wait(self) -> None:
+    def wait(self) -> bytes:
         if self.runner.inbox is None:
             self.runner.inbox = Inbox(self.runner.received)
-        self.runner.inbox.wait(self.seq)
+        return self.runner.inbox.wait(self.seq)
 
     def wait_for_items(self) -> None:
         self.wait()
@@ -135,28 +148,28 @@ class Inbox:
         self.split(received)
         self.calls.clear()
 
-    def split(self, data: bytes) -> list[int]:
-        """Stores the calls and any incomplete frame, and returns the sequence numbers of the appended frames."""
-        at, appended = 0, []
+    def split(self, data: bytes) -> dict[int, bytes]:
+        """Stores the calls and any incomplete frame, and returns the bodies of the other frames by sequence number."""
+        at, responses = 0, {}
         while at + 4 <= len(data):
             end = at + 4 + LENGTH.unpack_from(data, at)[0]
             if end > len(data):
                 break
-            if data[at + 4] == APPENDED:
-                appended.append(int.from_bytes(data[at + 5 : end], "big"))
+            if data[at + 4] in (APPENDED, MAP_PAGE):
+                responses[MAP_FRAME.unpack_from(data, at)[2]] = data[at + MAP_FRAME.size : end]
             else:
                 self.calls.append(data[at:end])
             at = end
         self.rest = data[at:]
-        return appended
+        return responses
 
-    def wait(self, seq: int) -> None:
+    def wait(self, seq: int) -> bytes:
         while True:
             data = receive(self.rest)
             if not data:
                 raise SystemExit("the node closed the connection")
-            if seq in self.split(data):
-                return
+            if seq in (responses := self.split(data)):
+                return responses[seq]
 
     def receive(self) -> bytes:
         """Returns whole call frames, or b"" if the node has closed the pipe."""

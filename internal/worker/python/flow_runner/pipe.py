@@ -14,6 +14,7 @@ HELLO, CANCEL, APPENDED = 2, 3, 5
 READY, BEGUN, RESULT, DONE, LEFT, LEND, WANT = 1, 2, 3, 4, 5, 6, 7
 ALONE, SAID, WAITS, GOES = 8, 9, 10, 11  # for concurrent calls
 CHANGES, APPEND, PROGRESS, BLOB, ARTIFACTS = 13, 14, 15, 16, 17
+READ_MAP = MAP_PAGE = 20
 OK, EXCEPTION, INTERRUPTED, BAD_RESULT, TREE = 1, 2, 5, 6, 100
 SUSPENDED, STALLED, CANCELLED, MISS = 7, 8, 9, 101  # for turns
 NOTHING = (b"",) * 5  # the texts of a done frame after the result and the log
@@ -24,6 +25,7 @@ BEGUN_FRAME = struct.Struct(">IBQ")  # seq; of type LEFT, too
 RESULT_FRAME = struct.Struct(">IB?Qqq")  # whether the next request begins, seq, started, ended; the result follows
 DONE_FRAME = struct.Struct(">IB?QqqBIIIIIII")  # the same, outcome, and the lengths of the seven texts that follow
 CHANGES_FRAME = struct.Struct(">IBQ")  # seq; JSON follows
+MAP_FRAME = struct.Struct(">IBQ")  # seq; the JSON of a read or a page follows
 PROGRESS_FRAME = struct.Struct(">IBQ")  # seq; the report follows
 APPEND_FRAME = struct.Struct(">IBQ?I")  # seq, whether the runner waits, length of the checkpoint; that and the item follow
 BLOB_FRAME = struct.Struct(">IBQI?")  # seq, the blob's number, whether this is its last frame; the data follows

@@ -12,6 +12,7 @@ from . import apps, hooks, methods
 from .attempts import arguments
 from .bundled._durable._scope import current
 from .bundled._durable._transaction import Activation, Rejected, Transaction
+from .bundled._durable._writes import check_not_attributes, declared_maps
 from .bundled._values._codec import revive
 from .bundled._values._declarations import state_of
 from .bundled._values._files import Source
@@ -83,7 +84,9 @@ class Probes:
             return ""
         state = {name: references(value) for name, value in json.loads(text).items() if STORED not in json.dumps(value)}
         try:
-            state_of(self.code.find(method, in_context=True).actor).read(state, False)
+            actor = self.code.find(method, in_context=True).actor
+            check_not_attributes(declared_maps(actor), state)
+            state_of(actor).read(state, False)
         except Rejected as error:
             return str(error)
         return ""

@@ -69,7 +69,8 @@ class Draft:
     def send(self, store: Store) -> bytes:
         """Stores the new blobs, and returns the final JSON. Raises Rejected if that is too large."""
         if len(self.data) > MAX_STATE:
-            raise Rejected(f"{self._what} is too large: {len(self.data)} bytes of JSON (limit {MAX_STATE})")
+            hint = "; put large collections in a StoredMap" if self._what == "state" else ""
+            raise Rejected(f"{self._what} is too large: {len(self.data)} bytes of JSON (limit {MAX_STATE}){hint}")
         if self._blobs is None or not self._blobs.contents:
             return self.data
         try:

@@ -26,6 +26,7 @@ class Program(NamedTuple):
     routes: tuple[str, ...] = ()  # its parameters plugs and output, if it has them
     check: Callable[[Any], None] | None = None  # rejects a result that does not fit its annotation
     describe: Describe = lambda error: {"type": type(error).__name__, "message": str(error)}
+    maps: tuple[dict[str, Any], ...] = ()  # the actor's stored maps, as in the context
 
 
 class Ending(NamedTuple):

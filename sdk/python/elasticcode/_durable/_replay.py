@@ -207,6 +207,7 @@ class Execution(Operations):
             self.routed = {name: {} for name in program.routes if name not in named}
             if program.actor is not None:
                 self._activation = Activation(self, program.encode, program.store)
+                self._activation.begin(self, state, program.maps, None)
                 self._activation.load(state)
                 positional = [self._activation.instance, *positional]
             value = program.function(*positional, **named, **self.routed)
@@ -342,7 +343,7 @@ class Execution(Operations):
         if not isinstance(self._value, Continuation):
             raise Rejected("continue_as_new() was called, but its result was not returned; write `return continue_as_new(…)`")
         if of_actor:
-            raise Rejected("continue_as_new() would lose this method's changes to the actor's state or reminders; return a result instead to save them")
+            raise Rejected("continue_as_new() would lose this method's changes to the actor's state or reminders, or its notifications; return a result instead to save them")
         return Ending("continued", _object([*members, '"continue_as_new":' + self._value.args]))
 
     def _position(self) -> Position:

@@ -10,16 +10,18 @@ import json
 from .._values import _edition
 from .._values._rejection import Rejected as Rejected
 from ._draft import MAX_STATE, Draft
+from ._writes import Writes, declared_maps
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Mapping, Sequence
     from types import ModuleType
     from typing import Any, Callable
 
     from .._values._declarations import State
     from .._values._originals import Originals
     from ._draft import Store
+    from ._maps import OpenMap, Read
 
     Encode = Callable[..., bytes]  # takes a value and its name for errors, and returns its JSON; see Draft for `blobs`
 
@@ -83,6 +85,7 @@ class Transaction:
         self.actor, self.actor_id = actor, actor_id
         self.requests: list[Request] = []
         self.reminders: dict[str, dict[str, Any]] = {}
+        self.writes: Writes | None = None  # once the actor is constructed
         self.deleted = False
         self.constructing = False
         self.ended = False  # the method has returned, though tasks that it started may still run
@@ -103,6 +106,18 @@ class Transaction:
         self.check_change()
         self.reminders[method] = {"method": method, **fields}
 
+    def notify(self, value: Any) -> None:
+        self._writes().notify(value)
+
+    def open_map(self, name: str) -> OpenMap:
+        return self._writes().open(name)
+
+    def _writes(self) -> Writes:
+        if self.writes is None:
+            raise Rejected("an actor's constructor runs each time the actor is loaded, so it cannot use stored maps or notify; do that in a method")
+        self.check_change()
+        return self.writes
+
     def delete_state(self) -> None:
         self.check_change()
         self.deleted = True
@@ -117,6 +132,8 @@ class Transaction:
     def actor_changes(self, state: bytes | None) -> list[str]:
         """Returns the members of the changes frame that concern the actor."""
         members = ['"delete_state":true'] if self.deleted else [] if state is None else ['"state":' + state.decode()]
+        if self.writes is not None and not self.deleted:
+            members += self.writes.members(state is not None)
         if self.reminders:
             members.append('"reminders":' + dumps(list(self.reminders.values())))
         return members
@@ -126,6 +143,8 @@ class Transaction:
         members = self.actor_changes(state)
         if readonly and (members or self.requests):
             what = "submitted a call" if self.requests else "set a reminder" if self.reminders else "changed the actor's state"
+            if self.writes is not None and self.writes.notifications:
+                what = "sent a notification"
             raise Rejected(f"the method is @readonly, but it {what}; remove @readonly to allow this", "read_only")
         if len(self.requests) > MAX_REQUESTS:
             raise Rejected(
@@ -143,6 +162,8 @@ class Activation:
 
     def __init__(self, transaction: Transaction, encode: Encode, store: Store) -> None:
         assert transaction.actor is not None
+        self._maps = declared_maps(transaction.actor)
+        self._writes: Writes | None = None  # of the running method
         transaction.constructing = True
         self.instance = transaction.actor()
         transaction.constructing = False
@@ -176,6 +197,11 @@ class Activation:
     def can_load(self, stored: dict[str, Any] | None) -> bool:
         """Reports whether this instance can load a state. Otherwise only a new one has the constructor's values."""
         return self._defaults is not None or stored is not None and self._names <= stored.keys()
+
+    def begin(self, transaction: Transaction, state: dict[str, Any] | None, maps: Sequence[dict[str, Any]], read: Read | None) -> None:
+        """Lets a method use stored maps and notify. It precedes load(). The arguments are those of Writes."""
+        self._writes = transaction.writes = Writes(self._maps, state, maps, read)
+        self._writes.check_not_maps(self.instance)
 
     def load(self, stored: dict[str, Any] | None, known: bool = False, originals: Originals | None = None) -> None:
         """Replaces the public attributes with the stored state, and with the constructor's values for the rest.
@@ -218,6 +244,9 @@ class Activation:
         draft = Draft(self._encode, self._checked(), "state", self._originals)
         self._has_blobs = draft.has_stored_blobs()
         unchanged = draft.data == self.state and not (initial and self._has_initial and len(draft.data) <= MAX_STATE)
+        writes, self._writes = self._writes, None
+        if writes is not None and writes.finish(self.instance):
+            unchanged = False
         self.state, state = draft.data, None if unchanged else draft.send(self._store)
         if self._has_blobs:  # an idle instance must not use their memory
             self._clear()

@@ -147,12 +147,14 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
     assert key is not None
     transaction, state, cached = Transaction(method.cls, key[1]), scheduler.states.get(key), scheduler.activations.pop(key, None)
     transaction.commits_answers = not is_readonly(method)
+    maps = scheduler.maps[key]
 
     def run(attempt: Attempt) -> tuple[Activation, bytes, str]:
         _scope.current.set(transaction)
         stored = json.loads(state) if state else None
         originals = None if stored is None else read_state(method.cls, stored, _uploads.LocalStore(), _edition.own())
         activation = cached if cached and cached.can_load(stored) else Activation(transaction, encode, store)
+        activation.begin(transaction, stored, maps.info(), maps.read)
         activation.load(stored, originals=originals)
         *positional, named = _encoding.decode(call.args)
         with attempt.watching(method.function):

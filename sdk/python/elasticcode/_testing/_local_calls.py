@@ -9,7 +9,7 @@ import contextlib
 import json
 import threading
 import time
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping
 from contextvars import copy_context
 from heapq import heapify, heappop, heappush
@@ -22,6 +22,7 @@ from .._transport import _client, _encoding
 from ..call import _local
 from ..errors import NotFound, Refused, RemoteError, remote_error
 from . import _check, _policies, _signature
+from ._actor_data import Feed, Maps
 from ._failures import Stalled
 from ._faults import Entry, Plan
 from ._payloads import Json, answer_of, arguments_of, request_for
@@ -58,6 +59,8 @@ class Scheduler:
         self.now = time.time_ns() // 1000
         self.calls: dict[str, LocalCall] = {}
         self.states: dict[ActorKey, str] = {}
+        self.maps: defaultdict[ActorKey, Maps] = defaultdict(Maps)
+        self._feeds: defaultdict[ActorKey, Feed] = defaultdict(Feed)
         self.activations: dict[ActorKey, Activation] = {}
         self.dead_letters: list[RemoteError] = []
         self.lock = threading.Condition(threading.Lock())
@@ -94,6 +97,27 @@ class Scheduler:
             if call.outcome is None and len(call.items) <= offset:
                 raise self.why_stuck(call)
             return {"items": call.items[offset:], "ended": call.outcome is not None}
+
+    def notifications(self, key: ActorKey, offset: str, wait: float) -> Json:
+        """Returns an actor's next notifications. The main thread lets time pass for them, and other threads wait."""
+        if not any(isinstance(each, Method) and each.actor == key[0] for each in self.functions.values()):
+            raise NotFound(f"actor class {key[0]} not found")
+        with self.lock:
+            feed = self._feeds[key]
+            if not wait or threading.current_thread() is not threading.main_thread():
+                self.lock.wait_for(lambda: feed.page(offset)["notifications"], wait)
+                return feed.page(offset)
+            for _ in range(_MAX_TIMERS):
+                self._drain(len(self._running), late=True)
+                if (page := feed.page(offset))["notifications"]:
+                    return page
+                if any(other.thread != threading.get_ident() for other in self._running):
+                    self.lock.wait()
+                elif self._timers:
+                    self._fire()
+                else:
+                    break
+            raise Refused(f"watch() would wait forever, because no call is left that could make {key[0]} {key[1]} notify; read only as many values as you expect")
 
     def advance(self, micros: int) -> None:
         with self.lock:
@@ -464,12 +488,20 @@ class Scheduler:
         assert call.key is not None
         if changes.get("delete_state"):
             self.states.pop(call.key, None)
+            self.maps.pop(call.key, None)
+            self._feeds[call.key].delete()
             self.activations.pop(call.key, None)
             for reminder in self._reminders.pop(call.key, {}).values():
                 if reminder is not call:
                     self.stop(reminder, "", False)
         elif "state" in changes:
             self.states[call.key] = json.dumps(changes["state"])
+        if "maps" in changes:
+            if any(other.key == call.key for other in self._running):  # a read-only method keeps its version
+                self.maps[call.key] = Maps(self.maps[call.key])
+            self.maps[call.key].write(changes["maps"])
+        for value in changes.get("notifications", ()):
+            self._feeds[call.key].append(value)
         for change in changes.get("reminders", ()):
             socket = f"{call.key[0]}.{change['method']}"
             if (previous := self._reminders.get(call.key, {}).pop(socket, call)) is not call:

@@ -29,6 +29,7 @@ from ..call import _local, _local_artifacts, _local_checkpoints
 from ..errors import Refused
 from ..tree import Tree
 from . import _project, _recorded_code, _signature
+from ._actor_data import read_recorded
 from ._failures import Stalled
 from ._payloads import Json, encode, store
 from ._sockets import Method, is_durable, is_generator, is_readonly
@@ -226,6 +227,7 @@ class _Replay:
         _scope.current.set(transaction)
         originals = None if state is None else read_state(cls, state, _uploads.LocalStore(), _edition.own())
         activation = Activation(transaction, encode, store)
+        activation.begin(transaction, state, (), lambda query: read_recorded(self._recording.get("map_reads", []), query))
         activation.load(state, originals=originals)
         value = self._call(activation.instance)
         check_result(value)

@@ -47,6 +47,7 @@ def _start_round(scheduler: Scheduler, call: LocalCall) -> CheckedExecution:
         tuple(_signature.routes(function)),
         _signature.types(function, method).check_result,
         describe=failure_of,
+        maps=scheduler.maps[call.key].info() if call.key else (),
     )
     seed = os.urandom(16).hex() if scheduler.plan is None else scheduler.plan.random_hex(call.name)
     return CheckedExecution(program, seed, VERSION)

@@ -304,13 +304,24 @@ def _check(declared: Type, value: Any, place: str, edition: int) -> None:
         raise Rejected(f"{place}: {_TOO_DEEP}") from None
 
 
+def check_declared(declared: Type, value: Any, place: str) -> None:
+    """Raises Rejected unless a value would be loaded as it is."""
+    if type(value) not in declared.exact:
+        _check(declared, value, place, 3)
+
+
+def _stored_type(resolved: Any, hint: Any) -> Any:
+    """Returns an attribute's annotation, or for a StoredMap that of its values."""
+    return (Any, *typing.get_args(resolved))[-1] if hasattr(typing.get_origin(resolved) or resolved, "__flow_map__") else hint
+
+
 class State:
     """The types of an actor's public attributes."""
 
     def __init__(self, cls: type, edition: int = 2) -> None:
         self.name, self._cls, self._edition = cls.__name__, cls, edition
         self.attributes = {
-            name: scope.compile(hint, inspect.getattr_static(cls, name, ...))
+            name: scope.compile(_stored_type(resolved, hint), inspect.getattr_static(cls, name, ...))
             for name, (scope, hint) in Scope({}, edition=edition).attributes(cls).items()
             if name[:1] != "_" and special_name(typing.get_origin(resolved := scope.resolve(hint)) or resolved) != "ClassVar"
         }

@@ -1,0 +1,114 @@
+'use strict';
+// The map writes and notifications of one run of a method.
+
+const { StoredMap, names } = require('elasticcode/lib/stored_map.cjs');
+const { BadResult, decode, encode } = require('elasticcode/lib/values.cjs');
+const { OpenMap, checkTotals } = require('./maps.cjs');
+const pipe = require('./pipe.cjs');
+
+/** @typedef {{kind: string, state?: Record<string, unknown>, maps?: {name: string, entries?: number}[]}} Context */
+
+/** The stored data does not fit the class. */
+class BadValue extends BadResult {
+  type = 'bad_value';
+}
+
+/** Returns the names of a new instance's maps, and hides their properties from its state. @param {any} instance */
+function declareMaps(instance) {
+  const declared = Object.keys(instance).filter((name) => name[0] !== '_' && instance[name] instanceof StoredMap);
+  for (const name of declared) {
+    const map = instance[name];
+    names.set(map, name);
+    const set = () => {
+      throw new BadResult(`this.${name} is a StoredMap, so it cannot be replaced; set or delete its entries instead`);
+    };
+    Object.defineProperty(instance, name, { get: () => map, set, enumerable: false, configurable: false });
+  }
+  return declared;
+}
+
+class Writes {
+  /** @type {Record<string, InstanceType<typeof OpenMap>>} */
+  maps = Object.create(null);
+  /** The JSON of each map's writes, once the method has returned. @type {Record<string, string[]>} */
+  written = Object.create(null);
+  /** @type {string[]} */
+  notifications = [];
+  size = 0;
+  /** Settles after the last read. @type {Promise<unknown> | undefined} */
+  reading;
+
+  /** @param {import('./runner.cjs').AnyRunner} runner @param {any} instance @param {string[]} declared @param {Context} context @param {string} tag */
+  constructor(runner, instance, declared, { kind, state = {}, maps = [] }, tag) {
+    this.runner = runner;
+    this.seq = runner.requests.seq;
+    this.instance = instance;
+    this.declared = declared;
+    this.stored = maps;
+    this.tag = tag;
+    this.durable = kind !== 'method' && kind !== 'readonly_method';
+    const name = declared.find((each) => Object.hasOwn(state, each));
+    if (name) throw new BadValue(`this.${name} is declared as a StoredMap, but is stored as an ordinary property; copy it to a map with a new name (the state is kept)`);
+    this.checkNotMaps();
+  }
+
+  checkNotMaps() {
+    for (const { name, entries } of this.stored)
+      if (entries && !this.declared.includes(name) && Object.hasOwn(this.instance, name))
+        throw new BadValue(`this.${name} is stored as a StoredMap, but is now an ordinary property; copy it to a property with a new name (the map is kept)`);
+  }
+
+  /** @param {string} name */
+  open(name) {
+    if (this.durable) throw new BadResult(`a @durable method cannot use the StoredMap ${name}; use it in a method that is not durable`);
+    return (this.maps[name] ??= new OpenMap(name, (query) => this.read(encode({ tag: this.tag, ...query }, 'a key', Infinity))));
+  }
+
+  /** Sends a read after the earlier ones, and returns its page. @param {string} query */
+  read(query) {
+    const { runner } = this;
+    const page = Promise.resolve(this.reading).then(async () => {
+      if (runner.log.seq !== this.seq || !runner.interrupt) throw new Error('a StoredMap cannot be read after the method has ended; await each read');
+      const { signal } = runner.aborts;
+      signal.throwIfAborted();
+      pipe.writeMapRead(this.seq, query);
+      const text = await runner.appended();
+      signal.throwIfAborted();
+      const received = decode(text);
+      if (received.error) throw new BadResult(received.error);
+      return received;
+    });
+    this.reading = page.catch(() => {}); // the caller gets the error
+    return page;
+  }
+
+  /** @param {unknown} value */
+  notify(value) {
+    const text = encode(value, 'the notification', Infinity);
+    checkTotals(this.notifications.push(text), (this.size += Buffer.byteLength(text)));
+  }
+
+  /** Encodes the writes of a method that has returned, and reports whether its state must be sent with them. @param {(value: any, path: string) => void} check */
+  finish(check) {
+    this.checkNotMaps();
+    let count = 0;
+    for (const name in this.maps)
+      for (const { json, size } of this.maps[name].writes(check)) {
+        (this.written[name] ??= []).push(json);
+        this.size += size;
+        count++;
+      }
+    checkTotals(this.notifications.length + count, this.size);
+    return count > 0 || (this.notifications.length > 0 && !this.tag);
+  }
+
+  /** Returns the members of the changes frame. @param {boolean} hasState */
+  members(hasState) {
+    const members = this.notifications.length ? [`"notifications":[${this.notifications}]`] : [];
+    const listed = hasState && !this.durable ? this.declared.filter((name) => this.written[name] || !this.stored.some((each) => each.name === name)) : [];
+    if (listed.length) members.push(`"maps":{${listed.map((name) => `${JSON.stringify(name)}:[${this.written[name] ?? ''}]`)}}`);
+    return members;
+  }
+}
+
+module.exports = { Writes, declareMaps };

@@ -1,0 +1,158 @@
+"""An actor's stored maps during one run of a method. See _scope for the rules on imports."""
+
+from __future__ import annotations
+
+import functools
+import heapq
+import itertools
+import json
+import typing
+from collections.abc import Iterator
+from typing import Any, Callable, NamedTuple
+
+from .._values._annotations import Scope
+from .._values._declarations import check_declared
+from .._values._rejection import Rejected
+from .._values._tags import PREFIX
+from .._values._types import ANY, Misfit, Reading, Type
+from .._values._writer import SCALARS
+from . import _scope
+from ._entries import MAX_PAGE, MAX_VALUE, Order, check_totals, encode, key_of, key_size, order_of
+
+if typing.TYPE_CHECKING:
+    Read = Callable[[dict[str, Any]], str]  # takes the members of a read frame, and returns the JSON of the page
+
+_ABSENT: Any = object()
+_FIRST_PAGE = 100  # entries; an iteration without a limit often stops early
+_READING = Reading(loads=True)
+
+
+class Declared(NamedTuple):
+    """The annotation of a map."""
+
+    name: str
+    place: str  # CLASS.NAME
+    key: Type
+    value: Type
+
+
+@functools.lru_cache(maxsize=1024)
+def declare(cls: type) -> dict[str, Declared]:
+    """Returns the maps that a class declares. It turns their attributes into properties, which no state contains."""
+    found = {}
+    for name, (scope, hint) in Scope({}, edition=3).attributes(cls).items():
+        origin = typing.get_origin(resolved := scope.resolve(hint)) or resolved
+        if not hasattr(origin, "__flow_map__"):
+            continue
+        place = f"{cls.__name__}.{name}"
+        if name.startswith("_"):
+            raise Rejected(f"{place} cannot be a StoredMap, because private attributes are not stored; remove the underscore")
+        found[name] = Declared(name, place, *([scope.compile(each) for each in typing.get_args(resolved)] or [ANY, ANY]))
+        setattr(cls, name, _property(origin(), name, place))
+    return found
+
+
+def _property(handle: Any, name: str, place: str) -> property:
+    def assign(_: object, value: object) -> None:
+        running = _scope.current.get()
+        if not (type(value) is type(handle) and running is not None and running.constructing):
+            raise Rejected(f"{place} is a StoredMap, so it cannot be replaced; set or delete its entries instead")
+
+    handle._name = name
+    return property(lambda _: handle, assign)
+
+
+class OpenMap:
+    """The entries of one map that a method has fetched or written."""
+
+    def __init__(self, declared: Declared, read: Read) -> None:
+        self._declared, self._read = declared, read
+        self._values: dict[Order, Any] = {}  # _ABSENT if the key has no entry
+        self._fetched: dict[Order, bytes] = {}  # the original JSON of the values that can change in place
+        self._written: set[Order] = set()
+
+    def get(self, key: Any, default: Any) -> Any:
+        order = order_of(key)
+        if order not in self._values:
+            entries, _ = self._page({"key": key_of(order)})
+            self._values.setdefault(order, self._load(*entries[0]) if entries else _ABSENT)
+        return default if self._values[order] is _ABSENT else self._values[order]
+
+    def put(self, key: Any, value: Any) -> None:
+        order = order_of(key)
+        check_declared(self._declared.key, key, f"a key of {self._declared.place}")
+        self._write(order, value)
+
+    def delete(self, key: Any) -> None:
+        if self.get(key, _ABSENT) is _ABSENT:
+            raise KeyError(key)
+        self._write(order_of(key), _ABSENT)
+
+    def _write(self, order: Order, value: Any) -> None:
+        self._values[order] = value
+        self._written.add(order)
+        check_totals(len(self._written))
+
+    def range(self, start: Any, stop: Any, reverse: bool, limit: int | None) -> Iterator[tuple[Any, Any]]:
+        low, high = (None if bound is None else order_of(bound) for bound in (start, stop))
+        own = sorted((order for order in self._written if (low is None or order >= low) and (high is None or order < high)), reverse=reverse)
+        query = {name: key_of(order) for name, order in (("start", low), ("stop", high)) if order is not None}
+        stored = self._stored({**query, "reverse": reverse, "limit": min((limit or _FIRST_PAGE) + len(own), MAX_PAGE)}, set(own))
+        added = [(order, None) for order in own if self._values[order] is not _ABSENT]
+        return itertools.islice(self._current(heapq.merge(added, stored, key=lambda entry: entry[0], reverse=reverse)), limit)
+
+    def _stored(self, query: dict[str, Any], skipped: set[Order]) -> Iterator[tuple[Order, Any]]:
+        while True:
+            entries, more = self._page(query)
+            yield from (entry for entry in entries if entry[0] not in skipped)
+            if not more:
+                return
+            query = {**query, "after": key_of(entries[-1][0]), "limit": MAX_PAGE}
+
+    def _current(self, entries: Iterator[tuple[Order, Any]]) -> Iterator[tuple[Any, Any]]:
+        for order, stored in entries:
+            value = self._values[order] if order in self._values else self._load(order, stored)
+            if value is not _ABSENT:
+                key = self._typed(self._declared.key, key_of(order), order, "key")
+                yield tuple(key) if type(key) is list else key, value
+
+    def _page(self, query: dict[str, Any]) -> tuple[list[tuple[Order, Any]], bool]:
+        page = json.loads(text := self._read({"map": self._declared.name, **query}))
+        if "error" in page:
+            raise Rejected(page["error"])
+        if PREFIX in text:
+            from .._values._codec import revive  # slow to import
+            from .._values._files import Source
+
+            revive(page, Source(), "Blob")
+        return [(order_of(key), value) for key, value in page.get("entries", ())], page["more"]
+
+    def _load(self, order: Order, stored: Any) -> Any:
+        value = self._typed(self._declared.value, stored, order, "value")
+        if type(value) in SCALARS:
+            return value
+        self._fetched[order] = encode(value, self._declared.place)
+        return self._values.setdefault(order, value)
+
+    def _typed(self, declared: Type, stored: Any, order: Order, what: str) -> Any:
+        try:
+            return declared.read(stored, _READING)
+        except Misfit as misfit:
+            raise Rejected(misfit.explain(f"stored {what} {self._place(order)}", "deploy an annotation that accepts it") + " (the entry is kept)", "bad_value") from None
+
+    def _place(self, order: Order) -> str:
+        return f"{self._declared.place}[{key_of(order)!r:.60}]"
+
+    def writes(self) -> Iterator[tuple[str, int]]:
+        """Yields the JSON and the size of each write."""
+        for order, value in self._values.items():
+            if order not in self._written and (order not in self._fetched or encode(value, self._place(order)) == self._fetched[order]):
+                continue
+            key = json.dumps(key_of(order), ensure_ascii=False, separators=(",", ":"))
+            if value is _ABSENT:
+                yield f"[{key}]", key_size(order)
+                continue
+            check_declared(self._declared.value, value, place := self._place(order))
+            if len(data := encode(value, place)) > MAX_VALUE:
+                raise Rejected(f"{place} is too large: {len(data)} bytes of JSON (limit {MAX_VALUE})")
+            yield f"[{key},{data.decode()}]", key_size(order) + len(data)

@@ -1,0 +1,92 @@
+"""The map writes and notifications of one run of a method. See _scope for the rules on imports."""
+
+from __future__ import annotations
+
+import json
+import sys
+
+from .._values._rejection import Rejected
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+    from typing import Any
+
+    from ._maps import Declared, OpenMap, Read
+
+
+def declared_maps(cls: type) -> dict[str, Declared]:
+    """Returns the maps of a class, and prepares their attributes."""
+    if "elasticcode._stored_map" not in sys.modules:
+        return {}
+    from ._maps import declare  # slow to import
+
+    return declare(cls)
+
+
+def check_not_attributes(declared: dict[str, Declared], state: dict[str, Any]) -> None:
+    for name in declared.keys() & state.keys():
+        raise Rejected(f"{declared[name].place} is declared as a StoredMap, but is stored as an ordinary attribute; copy it to a map with a new name (the state is kept)", "bad_value")
+
+
+class Writes:
+    """It imports the rest only if a method uses a map or notifies."""
+
+    def __init__(self, declared: dict[str, Declared], state: dict[str, Any] | None, stored: Sequence[dict[str, Any]], read: Read | None) -> None:
+        """stored is the member `maps` of the context. A durable method has no read."""
+        self._declared, self._has_state, self._stored, self._read = declared, state is not None, stored, read
+        self._open: dict[str, OpenMap] = {}
+        self._written: dict[str, list[tuple[str, int]]] = {}
+        self.notifications: list[bytes] = []
+        self._size = 0
+        if declared and state:
+            check_not_attributes(declared, state)
+
+    def check_not_maps(self, instance: object) -> None:
+        """Rejects an ordinary attribute that has the name of a stored map."""
+        for each in self._stored:
+            if each.get("entries") and (name := each["name"]) not in self._declared and name in vars(instance):
+                place = f"{type(instance).__name__}.{name}"
+                raise Rejected(f"{place} is stored as a StoredMap, but is now an ordinary attribute; copy it to an attribute with a new name (the map is kept)", "bad_value")
+
+    def open(self, name: str) -> OpenMap:
+        if name not in self._open:
+            from ._maps import OpenMap
+
+            if self._read is None:
+                raise Rejected(f"a @durable method cannot use the StoredMap {name}; use it in a method that is not durable")
+            self._open.setdefault(name, OpenMap(self._declared[name], self._read))
+        return self._open[name]
+
+    def notify(self, value: Any) -> None:
+        from ._entries import check_totals, encode
+
+        self.notifications.append(data := encode(value, "the notification"))
+        self._size += len(data)
+        check_totals(len(self.notifications), self._size)
+
+    def finish(self, instance: object) -> bool:
+        """Encodes the writes of a method that has returned, and reports whether its state must be sent with them."""
+        self.check_not_maps(instance)
+        if not self._open and not self.notifications:
+            return False
+        from ._entries import check_totals
+
+        self._written = {name: writes for name, each in self._open.items() if (writes := list(each.writes()))}
+        sizes = [size for writes in self._written.values() for _, size in writes]
+        check_totals(len(self.notifications) + len(sizes), self._size + sum(sizes))
+        return bool(sizes or self.notifications and not self._has_state)
+
+    def members(self, has_state: bool) -> list[str]:
+        """Returns the members of the changes frame."""
+        members = [f'"notifications":[{b",".join(self.notifications).decode()}]'] if self.notifications else []
+        if self._declared and has_state and self._read is not None:
+            known = {each["name"] for each in self._stored}
+            names = [name for name in self._declared if name in self._written or name not in known]
+            if names:
+                members.append('"maps":{' + ",".join(_member(name, self._written.get(name, ())) for name in names) + "}")
+        return members
+
+
+def _member(name: str, writes: Iterable[tuple[str, int]]) -> str:
+    return f"{json.dumps(name)}:[{','.join(text for text, _ in writes)}]"

@@ -1,0 +1,80 @@
+"""The public type of an actor's stored maps. _durable._maps implements them, and a worker uses its own copy of that."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, cast, overload
+
+from ._durable import _scope
+from .errors import Refused
+
+if TYPE_CHECKING:
+    from ._durable._maps import OpenMap
+
+K = TypeVar("K")
+V = TypeVar("V")
+D = TypeVar("D")
+
+_ABSENT: Any = object()
+
+
+class StoredMap(Generic[K, V]):
+    """An ordered map in an actor, whose entries are stored separately. A method reads only the entries that it uses.
+    Declare it in the class body:
+
+        scores: StoredMap[str, int]
+
+    It supports `[]`, `in`, `del` and iteration over its keys. A key is a string, a 64-bit integer or a tuple of them.
+    Writes commit with the method, and changing a fetched value in place counts as a write.
+    """
+
+    __flow_map__ = True
+    _name = ""  # of the attribute
+
+    def _open(self) -> OpenMap:
+        running = _scope.current.get()
+        if not self._name or running is None:
+            raise Refused("a StoredMap works only in a method of an @actor, and must be declared in the class body, as in `scores: StoredMap[str, int]`")
+        return running.open_map(self._name)
+
+    @overload
+    def get(self, key: K) -> V | None: ...
+    @overload
+    def get(self, key: K, default: D) -> V | D: ...
+    def get(self, key: K, default: Any = None) -> Any:
+        """Returns the value of a key, or `default`."""
+        return self._open().get(key, default)
+
+    def range(self, start: K | tuple[Any, ...] | None = None, stop: K | tuple[Any, ...] | None = None, reverse: bool = False, limit: int | None = None) -> Iterator[tuple[K, V]]:
+        """Yields up to `limit` pairs of a key and its value, for the keys from `start` up to but not including `stop`.
+        `reverse` yields the greatest of those keys first.
+
+        A tuple sorts before the longer tuples that start with it. You can change and delete entries during the
+        iteration. It does not yield the keys that you add after calling `range`.
+        """
+        if limit is not None and (type(limit) is not int or limit < 0):
+            raise ValueError(f"limit must be an integer that is not negative, or None, not {limit!r}")
+        return self._open().range(start, stop, bool(reverse), limit)
+
+    def __getitem__(self, key: K) -> V:
+        if (value := self.get(key, _ABSENT)) is _ABSENT:
+            raise KeyError(key)
+        return cast("V", value)
+
+    def __setitem__(self, key: K, value: V) -> None:
+        self._open().put(key, value)
+
+    def __delitem__(self, key: K) -> None:
+        self._open().delete(key)
+
+    def __contains__(self, key: K) -> bool:
+        return self.get(key, _ABSENT) is not _ABSENT
+
+    def __iter__(self) -> Iterator[K]:
+        return (key for key, _ in self.range())
+
+    def __bool__(self) -> bool:
+        return any(self.range(limit=1))
+
+    def __repr__(self) -> str:
+        return f"<StoredMap {self._name}>"
