@@ -46,6 +46,7 @@ type ledgerSlot struct {
 }
 
 type ledgerLease struct {
+	ahead    bool // it starts from an uncommitted state
 	call     messages.CallID
 	attempt  uint32
 	socket   string
@@ -251,7 +252,8 @@ func (l *ledger) complete(c *messages.Complete, answer *messages.Completed) {
 		}
 	}
 	counts := lease != nil && !lease.aborting
-	if counts {
+	// The partition discards an outcome by queueing its call again. The audit checks those that it accepts.
+	if counts && (!lease.ahead || answer.State != messages.CallState_QUEUED) {
 		l.emit(c)
 	}
 	switch {
@@ -283,7 +285,8 @@ func (l *ledger) start(m *messages.Start) {
 		l.wrong(promiseEpochs, "call %s is given to slot %s of session %s, which is not open", id, m.Slot, m.Session)
 		return
 	}
-	if len(s.leases) >= s.window {
+	atHome := m.HomeWait > 0 && s.window > 0 && len(s.leases) < messages.MaxWindow
+	if len(s.leases) >= s.window && !atHome {
 		l.wrong(promiseCredits, "call %s is given to slot %s of session %s, which takes %d calls and holds %d", id, m.Slot, m.Session, s.window, len(s.leases))
 	}
 	if most := l.most[s.processor]; most > 0 && len(s.leases) == 0 && l.holders(s.processor) >= most {
@@ -298,7 +301,7 @@ func (l *ledger) start(m *messages.Start) {
 	if o.on && (o.leases > 0 || o.holder != (messages.CallID{}) && o.holder != id) {
 		l.wrong(promiseOrder, "call %s of the ordered socket %s starts before call %s has ended", id, m.SocketName, o.holder)
 	}
-	lease := &ledgerLease{call: id, attempt: m.Attempt, socket: m.Socket, at: l.at, now: l.now}
+	lease := &ledgerLease{call: id, attempt: m.Attempt, socket: m.Socket, at: l.at, now: l.now, ahead: m.After != ""}
 	if s.lostAfter > 0 {
 		l.fenced[attemptName{id.String(), fmt.Sprint(m.Attempt)}] = true
 	}

@@ -47,7 +47,7 @@ func TestStatefulCallsKeepTheirGuarantees(t *testing.T) {
 		}
 	}
 	t.Logf("%d episodes: %v", episodes, counts)
-	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "TURN_CANCELLED"} {
+	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "method ahead", "home", "TURN_CANCELLED"} {
 		if counts[what] == 0 {
 			t.Errorf("no episode had a %s", what)
 		}
@@ -121,7 +121,7 @@ func (w *statefulWalk) side(socket string) *walkSide {
 
 func (w *statefulWalk) configure(s standin.Socket) {
 	f, _ := standin.Find(s.Function)
-	m := &messages.ConfigureSocket{Socket: s.Name, Name: s.Name, Processor: s.Processor(), Function: s.Function, Kind: f.Kind, Keys: s.Keys}
+	m := &messages.ConfigureSocket{Socket: s.Name, Name: s.Name, Processor: s.Processor(), Function: s.Function, Kind: f.Kind, Keys: s.Keys, RunAhead: s.RunsAhead()}
 	if s.Keys.GetPer() != "" {
 		m.Keys.Position = 1
 	}
@@ -164,7 +164,7 @@ func (w *statefulWalk) serve(p *walkSide, commit string, canary *messages.Canary
 func (p *walkSide) session() string { return fmt.Sprint("n/", p.boot+1) }
 
 func (w *statefulWalk) grant(p *walkSide, slot string) {
-	w.do(p, &messages.Grant{Session: p.session(), Slot: slot, Processor: p.processor, Commit: p.commit, Window: 1 + w.rng.Uint32N(2), Node: "n"})
+	w.do(p, &messages.Grant{Session: p.session(), Slot: slot, Processor: p.processor, Commit: p.commit, Window: 1 + w.rng.Uint32N(4), Node: "n"})
 }
 
 // do applies a command, sometimes on a replica whose caches are empty.
@@ -195,6 +195,8 @@ func (w *statefulWalk) do(p *walkSide, m proto.Message) *messages.Reply {
 			i, _ := strconv.Atoi(e.Slot)
 			p.slots[i].starts = append(p.slots[i].starts, e)
 			w.count("upgrade", e.Turn.GetUpgrade())
+			w.count("method ahead", e.After != "")
+			w.count("home", e.HomeWait > 0)
 			w.count("step", e.Kind.IsStep())
 			w.count("replayed step", e.Kind.IsStep() && len(e.Turn.GetHistory()) > 0)
 			w.count("pinned start", e.Code != nil)
@@ -387,6 +389,9 @@ func (w *statefulWalk) work(p *walkSide, slot *walkSlot) {
 // attempt returns the commands that a slot proposes for an attempt.
 func (w *statefulWalk) attempt(p *walkSide, slot *walkSlot, s *messages.Start) (commands []proto.Message) {
 	a := slot.runner.Run(s)
+	if a.Miss > 0 && s.After != "" {
+		a = standin.Attempt{End: &messages.Complete{Outcome: messages.Outcome_RELEASED}}
+	}
 	for a.Miss > 0 {
 		w.counts["miss"]++
 		w.count("partial replay", a.Miss > 1)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -198,7 +199,7 @@ func (w *fakeWorker) loop(events func(...Event)) (reason string) {
 				return reason
 			}
 		default:
-			if parsed, err := time.ParseDuration(work.Function); err == nil {
+			if parsed, err := time.ParseDuration(strings.TrimPrefix(work.Function, "Model.")); err == nil {
 				d = parsed
 			}
 		}

@@ -121,6 +121,13 @@ func (l *ledger) end(a attempt) {
 	l.next = (l.next + 1) % maxRecent
 }
 
+// holds reports whether an attempt's outcome has yet to be committed.
+func (l *ledger) holds(a attempt) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.known[a]
+}
+
 // knows says whether an attempt is held, or has ended here lately.
 func (l *ledger) knows(a attempt) bool {
 	l.mu.Lock()

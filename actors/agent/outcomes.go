@@ -55,16 +55,17 @@ func (o *outcomes) to(group messages.GroupID) *outcomeStream {
 
 // outcomeStream tells one partition, in the order in which attempts ended: one
 // command at a time, which takes along all that came while the last one was on
-// its way. It never waits for more.
+// its way. See isHolding for when it waits for more.
 type outcomeStream struct {
 	*outcomes
 	group messages.GroupID
 
 	commit atomic.Int64 // moving average of a command's duration, in nanoseconds
 
-	mu      sync.Mutex
-	waiting []*outcome // bounded by the windows of the node's slots
-	sending bool
+	mu       sync.Mutex
+	waiting  []*outcome // bounded by the windows of the node's slots
+	sending  bool
+	timerSet bool // a timer will end the hold
 }
 
 // outcome is one of them, and who wants to know when it is told.
@@ -78,6 +79,8 @@ type outcome struct {
 	stowed  func() // called when large values have gone ahead
 	stowing bool   // they are about to
 	read    bool   // the workflow that the function answered with is one that a partition can start
+
+	holdUntil time.Time // how long it may wait for more outcomes; zero if it must not wait
 
 	blobs *outcomeBlobs // nil if there are no handles to import
 
@@ -113,7 +116,7 @@ func (s *outcomeStream) commitTime() time.Duration { return time.Duration(s.comm
 
 // start sends what can be sent; mu is held.
 func (s *outcomeStream) start() {
-	if !s.sending {
+	if !s.sending && !s.isHolding() {
 		s.sending = true
 		s.pool.Do(s.run)
 	}
@@ -139,6 +142,10 @@ func (s *outcomeStream) run() {
 func (s *outcomeStream) next() (batch []*outcome) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.isHolding() {
+		s.sending = false
+		return nil
+	}
 	var behind []string
 	kept, bytes := s.waiting[:0:0], 0
 	for i, one := range s.waiting {

@@ -61,6 +61,11 @@ type Work struct {
 	Maps    []*messages.MapInfo // of a method: the actor's stored maps
 	ReadMap messages.MapReader  // nil if the call cannot read them
 
+	RunAhead bool   // the actor's next method may start from the state that this one leaves
+	After    string // the attempt whose state the method starts from, instead of State
+	SlowLoad bool   // the actor's constructor is known to be slow
+	Memory   int64  // the processor's memory limit in bytes, or 0
+
 	Blobs  *SlotBlobs
 	Inputs []messages.Reference // the blobs that the worker gets as files
 

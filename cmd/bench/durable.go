@@ -21,6 +21,7 @@ const (
 	socketSame       = "stateful.same"
 	socketOrdered    = "stateful.ordered"
 	socketCounter    = "stateful.Counter.add"
+	socketAhead      = "stateful.Counter.add_ahead"
 	socketThreeSteps = "stateful.three_steps"
 	socketNap        = "stateful.nap"
 
@@ -48,9 +49,9 @@ func (w *network) deployStateful(ctx context.Context, dir string) error {
 	}
 	objects := []*messages.Object{{Kind: messages.Kind_KIND_PROCESSOR, Name: "stateful", Enabled: true, RequestedStatus: "running",
 		Spec: &messages.Object_Processor{Processor: &messages.Processor{Gitrepo: repository, Module: "stateful", Concurrency: slots}}}}
-	for _, s := range [][2]string{{socketSame, "same"}, {socketOrdered, "same"}, {socketCounter, "Counter.add"}, {socketThreeSteps, "three_steps"}, {socketNap, "nap"}, {socketManySteps, "many_steps"}} {
+	for _, s := range [][2]string{{socketSame, "same"}, {socketOrdered, "same"}, {socketCounter, "Counter.add"}, {socketAhead, "Counter.add"}, {socketThreeSteps, "three_steps"}, {socketNap, "nap"}, {socketManySteps, "many_steps"}} {
 		// Few ended calls are retained, so that an idle actor is measured without the call that created it.
-		socket := &messages.Socket{Processor: "stateful", Queue: "bench", Function: s[1], Ordered: s[0] == socketOrdered, KeepCalls: 100_000}
+		socket := &messages.Socket{Processor: "stateful", Queue: "bench", Function: s[1], Ordered: s[0] == socketOrdered, RunAhead: s[0] == socketAhead, KeepCalls: 100_000}
 		objects = append(objects, &messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: s[0], Enabled: true, Spec: &messages.Object_Socket{Socket: socket}})
 	}
 	for _, object := range objects {
@@ -90,6 +91,7 @@ func durableLoads(ctx context.Context, o options, dir string, r *Report) error {
 	for _, pair := range [][2]load{
 		{{"plain calls", socketSame, "", actorIDs}, {fmt.Sprintf("actor calls over %d IDs", actorIDs), socketCounter, "", actorIDs}},
 		{{"ordered calls", socketOrdered, "", 1}, {"actor calls to one ID", socketCounter, "", 1}},
+		{{"calls to one actor without run_ahead", socketCounter, "", 1}, {"calls to one actor with run_ahead", socketAhead, "", 1}},
 		{{"pipelines of three steps", "", pipeline, 1}, {"durable functions of three calls", socketThreeSteps, "", 1}},
 	} {
 		var rates [2]float64

@@ -217,6 +217,7 @@ func keyPolicy(s *messages.Socket) (lines []string) {
 	add(s.Debounce > 0, "Debounce: %s", millisText(s.Debounce))
 	add(s.MaxWait > 0, "Maximum debounce: %s", millisText(s.MaxWait))
 	add(s.Cache > 0, "Results are cached for: %s", millisText(s.Cache))
+	add(s.RunAhead, "Runs ahead: up to %d calls of each actor", messages.MaxRunAhead)
 	add(s.Expire > 0, "Idle actors expire after: %s", millisText(s.Expire))
 	return lines
 }

@@ -262,6 +262,9 @@ func (c *change) declareSocket(op string, processor *messages.Object, declared *
 func (c *change) followDeclaration(there *messages.Object, before, spec *messages.Socket) *messages.Error {
 	var fields []string
 	for _, field := range settable(there.Kind) {
+		if field == runAheadField && !knowsRunAhead(c) {
+			continue
+		}
 		if field != "socket.queue" && sameSetting(field, there.GetSocket(), before) && !sameSetting(field, before, spec) {
 			fields = append(fields, field)
 		}

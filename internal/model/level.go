@@ -73,6 +73,9 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 		}
 	}
 	c.noteEarlierLog(o.GetNetwork().FeatureLevel, m.Level)
+	if !knowsRunAhead(c) && m.Level >= messages.LevelRunAhead {
+		c.adoptRunAhead()
+	}
 	hadIndexes := hasFleet(c)
 	o.GetNetwork().FeatureLevel = m.Level
 	c.save(o)

@@ -45,11 +45,17 @@ func (c *change) checkMailbox(op string, o *messages.Object) *messages.Error {
 	}); refusal != nil {
 		return refusal
 	}
+	if s.RunAhead && !s.Kind.Method() && knowsRunAhead(c) {
+		return messages.Errorf(messages.Invalid, op, o.Name, "run_ahead applies only to the methods of an actor")
+	}
 	return s.CheckKeySettings(op, o.Name)
 }
 
 // checkMailboxUpdate validates the key settings that an update names.
 func (c *change) checkMailboxUpdate(op string, o *messages.Object, fields []string) *messages.Error {
+	if refusal := checkRunAheadUpdate(c, op, o.Name, fields); refusal != nil {
+		return refusal
+	}
 	if !slices.ContainsFunc(fields, func(field string) bool { return slices.Contains(mailboxFields, field) }) {
 		return nil
 	}
@@ -88,7 +94,7 @@ func configureMailbox(view kv.View, s *messages.Socket, m *messages.ConfigureSoc
 	m.Kind = s.Kind
 	switch {
 	case s.Kind.Method():
-		m.Expire = s.Expire
+		m.Expire, m.RunAhead = s.Expire, s.RunAhead && knowsRunAhead(view)
 	case s.Keyed():
 		m.Keys = keyRules(view, s)
 	case s.Ordered && s.Kind.Durable(): // a permit lasts across suspensions

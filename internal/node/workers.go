@@ -129,6 +129,7 @@ func (p workerProcess) Send(some ...agent.Work) error {
 			Maps: w.Maps, ReadMap: w.ReadMap,
 			Tries: w.Tries, Crashes: w.Crashes, Lost: w.Lost, MaxRetries: w.MaxRetries,
 			Kind: w.Kind, ActorID: w.ActorID, State: w.State, StateTag: w.StateTag, Checkpoint: w.Checkpoint, Turn: w.Turn,
+			RunAhead: w.RunAhead, After: w.After, SlowLoad: w.SlowLoad, Memory: w.Memory,
 			Blobs: w.Blobs, Inputs: w.Inputs, ImmediateAnswers: w.ImmediateAnswers}
 	}
 	return p.process.Send(all...)

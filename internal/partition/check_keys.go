@@ -139,6 +139,7 @@ func (c *check) keyRecords(sockets map[string]*socket.Socket) (offered map[uint6
 	waiting, permits := map[keyed.ID][]keyed.Entry{}, map[keyed.ID][]uint64{}
 	for _, rec := range c.list {
 		needs := rec.Keyed() && rec.Attempt > 0 && (isOpen(rec) || leased[rec.Seq])
+		needs = needs && (!rec.RunAhead || !rec.Waits()) // a call that leaves a chain returns its permit
 		c.that(rec.Permit == needs, "call %s is %s after %d attempts, which disagrees with its concurrency permit (%t)", rec.ID(), rec.State, rec.Attempt, rec.Permit)
 		if id := keyed.Of(rec.Call); rec.Permit {
 			permits[id] = append(permits[id], rec.Seq)
@@ -172,7 +173,7 @@ func (c *check) key(key *keyed.Key, waiting []keyed.Entry, permits []uint64) {
 	c.that(slices.Equal(got, waiting) && key.Waiting == uint64(len(got)), "key %v queues %v and counts %d, want %v", key.ID, got, key.Waiting, waiting)
 	c.that(key.Permits == uint64(len(permits)), "key %v has a wrong count of concurrency permits: recorded %d, found %v", key.ID, key.Permits, permits)
 	c.that(!slices.ContainsFunc(key.Holders, func(seq uint64) bool { return !slices.Contains(permits, seq) }), "key %v has a wrong list of calls in progress: recorded %v, found %v", key.ID, key.Holders, permits)
-	c.that(!key.IsActor() || key.Permits <= 1, "actor %v has %d calls in progress (limit 1)", key.ID, key.Permits)
+	c.chain(key)
 	c.that(!key.Idle(), "idle key %v has a record", key.ID)
 	c.that(key.Pending == 0 || slices.ContainsFunc(waiting, func(e keyed.Entry) bool { return e.Seq == key.Pending }), "the pending call %d of key %v is not among its waiting calls", key.Pending, key.ID)
 	c.that(key.Timer == key.NextChange() && (key.Timer == 0 || timer.IsSet(c.view, calls.KeyTimer(key))), "key %v changes at %d, and its timer is at %d", key.ID, key.NextChange(), key.Timer)
@@ -183,6 +184,23 @@ func (c *check) key(key *keyed.Key, waiting []keyed.Entry, permits []uint64) {
 	reason, _ := key.Blocked(rules)
 	offers := reason == "" && key.Waiting > 0
 	c.that(offers == (key.Ticket != 0) || c.continues(timer.Rekey, uint64(key.Scope)), "key %v has %d waiting calls, ticket %d and is blocked by %q", key.ID, key.Waiting, key.Ticket, reason)
+}
+
+// chain checks that an actor has several calls in progress only if they run ahead, on one slot.
+func (c *check) chain(key *keyed.Key) {
+	if key.Chain == (keyed.Chain{}) && (!key.IsActor() || key.Permits <= 1) {
+		return
+	}
+	c.that(key.IsActor() && key.Permits > 0 && key.Permits <= messages.MaxRunAhead && key.Chain.Void <= key.Permits, "key %v has %d calls in progress, and the chain %+v", key.ID, key.Permits, key.Chain)
+	slots := map[[2]string]bool{}
+	for i, seq := range key.Holders {
+		rec := c.calls[seq]
+		c.that(rec != nil && rec.RunAhead && (i == 0 || rec.After != ""), "actor %v has %d calls in progress, but call %d does not run ahead", key.ID, key.Permits, seq)
+		if rec != nil && rec.State == messages.CallState_RUNNING {
+			slots[[2]string{rec.Session, rec.Slot}] = true
+		}
+	}
+	c.that(len(slots) <= 1, "actor %v runs on %d slots", key.ID, len(slots))
 }
 
 // groups checks that every follower has a leader that will end it. It returns the numbers of groups

@@ -50,6 +50,8 @@ type changesFrame struct {
 	Escaped       uint32            `json:"escaped"`
 	Runtime       string            `json:"runtime"`
 	Version       uint32            `json:"version"`
+	Base          *string           `json:"base"`
+	LoadTime      int64             `json:"load_time"`
 }
 
 type requestFrame struct {
@@ -74,8 +76,9 @@ type requestFrame struct {
 }
 
 func decodeChanges(text []byte) (c *messages.Changes, err error) {
-	if state, ok := onlyState(text); ok {
-		return &messages.Changes{State: state}, nil
+	open, base := cutBase(text)
+	if state, ok := onlyState(open); ok {
+		return &messages.Changes{State: state, Base: base}, nil
 	}
 	var f changesFrame
 	if err := json.Unmarshal(text, &f); err != nil {
@@ -86,6 +89,7 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 	if err := f.addTo(c); err != nil {
 		return nil, err
 	}
+	c.Base, c.LoadTime = f.Base, f.LoadTime
 	for i := range f.Requests {
 		r, err := f.Requests[i].decode()
 		if err != nil {
@@ -110,12 +114,12 @@ func decodeChanges(text []byte) (c *messages.Changes, err error) {
 }
 
 // onlyState returns the state of a frame that has no other member. Most methods send such a frame,
-// and recognizing it is much cheaper than decoding it.
+// and recognizing it is much cheaper than decoding it. text lacks the frame's closing brace.
 func onlyState(text []byte) (state []byte, ok bool) {
-	if !bytes.HasPrefix(text, []byte(`{"state":{`)) || !bytes.HasSuffix(text, []byte("}}")) {
+	if !bytes.HasPrefix(text, []byte(`{"state":{`)) || !bytes.HasSuffix(text, []byte("}")) {
 		return nil, false
 	}
-	state = text[len(`{"state":`) : len(text)-1]
+	state = text[len(`{"state":`):]
 	return state, messages.IsJSON(state)
 }
 

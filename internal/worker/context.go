@@ -36,6 +36,7 @@ func appendContext(b []byte, w *Work) []byte {
 		b = rawMember(b, "state", w.State)
 		b = stringMember(b, "tag", w.StateTag)
 		b = boolMember(b, "immediate_answers", w.ImmediateAnswers)
+		b = appendLoading(b, w)
 	}
 	if t := w.Turn; t != nil {
 		b = openTurn(member(b, "turn"), t.GetTurn())

@@ -87,6 +87,8 @@ type hello struct {
 
 	Root string `json:"root,omitempty"` // the working directory of functions; empty: the worker's own directory
 
+	Memory int64 `json:"memory,omitempty"` // the node's --worker-memory in bytes
+
 	Restricted bool `json:"restricted,omitempty"` // as in messages.Environment
 
 	App        string   `json:"app,omitempty"` // the kind of app that Module names

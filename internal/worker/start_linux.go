@@ -297,5 +297,8 @@ func (p *Process) greets(env messages.Environment) hello {
 	if _, err := os.Stat(filepath.Join(env.Dir, devMarker)); err == nil {
 		h.Checked = true
 	}
+	if p.groups != nil {
+		h.Memory = p.groups.bounds.Memory
+	}
 	return h.withCode(env)
 }

@@ -96,6 +96,9 @@ func (as *actors) observe(c *tracked) {
 	id := Actor{s.Processor, standin.Argument[string](s.Arguments, 0)}
 	switch a := as.account(id); m := as.What.(type) {
 	case *messages.Start:
+		if m.After != "" && m.ActorId == id.ID {
+			return // it receives no state, and commit checks the one that it saw
+		}
 		if m.ActorId != id.ID || string(m.State) != a.state {
 			as.report(PromiseActors, "call %s of actor %s starts as %q with the state %s, want %s", c.id, id.ID, m.ActorId, m.State, a.state)
 		}
@@ -118,6 +121,9 @@ func (as *actors) commit(a *account, c *tracked, m *messages.Complete) {
 		seen = Observation{c.started.At, as.At, string(m.Result)}
 	}
 	a.ops = append(a.ops, Operation{seen.Invoked, seen.Returned, s.Function != standin.Read, standin.Amount(s.Function, s.Arguments), accountOf(seen.Result)})
+	if s.After != "" && accountOf(string(m.Result)).Version != accountOf(a.state).Version+1 {
+		as.report(PromiseLinear, "call %s of actor %s ran ahead, and commits %s on top of %s", c.id, s.ActorId, m.Result, a.state)
+	}
 	if state := m.Changes.GetState(); len(state) > 0 {
 		a.state = string(state)
 	}

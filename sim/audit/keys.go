@@ -18,6 +18,8 @@ type keys struct {
 	*timeline
 	scopes map[string]map[string]*mailbox // by socket or class, then by key
 	of     map[messages.CallID]*mailbox
+
+	overtaken [][2]*tracked // a started call, and a method of its actor that started later and committed first
 }
 
 // mailbox is what the log implies about one key.
@@ -66,6 +68,9 @@ func (ks *keys) observe(c *tracked) {
 		if len(c.starts) == 1 {
 			ks.start(c, m)
 		}
+		ks.checkChain(c, m)
+	case *messages.Complete:
+		ks.checkCommitOrder(c, m)
 	case *messages.Ended, LeaseEnded:
 		if c != nil && c.stopped && ks.of[c.id] != nil {
 			ks.of[c.id].remove(c)
@@ -105,7 +110,7 @@ func (ks *keys) start(c *tracked, s *messages.Start) {
 	if k.Kind.Method() || limit == 0 && merges(k.Keys) && k.Keys.Debounce == 0 {
 		limit = 1
 	}
-	if limit > 0 && len(box.holders) >= limit {
+	if limit > 0 && len(box.holders) >= limit && !box.onlyChained() {
 		ks.report(PromisePermits, "call %s of %s starts while call %s holds key %s (limit %d)", c.id, k.Name, box.holders[0].id, name, limit)
 	}
 	pace, _ := rate.Parse(k.Keys.GetRate()) // the model has validated it
@@ -128,6 +133,7 @@ func (ks *keys) start(c *tracked, s *messages.Start) {
 }
 
 func (ks *keys) finish() {
+	ks.finishChains()
 	for _, c := range ks.ended {
 		if early := c.end.Received + c.delay*1000 - c.started.Now; c.delay > 0 && len(c.starts) > 0 && early > 0 {
 			ks.report(PromiseDelays, "call %s of %s starts %d µs before it is due", c.id, c.end.Name, early)

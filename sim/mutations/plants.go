@@ -200,6 +200,7 @@ func mutations() []mutation {
 		{bug: plant.WakeLostDuringTurn, pkg: "sim", test: statefulWalk},
 		{bug: plant.TurnInputsMove, pkg: "sim", test: statefulWalk},
 		{bug: plant.FencedAttemptCommits, pkg: "sim", test: statefulWalk},
+		{bug: plant.BaseUnchecked, pkg: "sim", test: statefulWalk},
 		{bug: plant.SubmitOnFailure, pkg: "sim", test: statefulWalk},
 		{bug: plant.NotifyOnFailure, pkg: "sim", test: statefulWalk},
 		{bug: plant.MapReadIgnoresTag, pkg: "sim", test: statefulWalk},

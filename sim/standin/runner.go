@@ -15,11 +15,12 @@ const evictOneIn = 8
 type Runner struct {
 	rng    *rand.Rand
 	cached map[messages.CallID]*instance
+	chains map[string]link // by actor
 }
 
 // NewRunner returns a runner with an empty cache. rng decides which attempts fail.
 func NewRunner(rng *rand.Rand) *Runner {
-	return &Runner{rng: rng, cached: map[messages.CallID]*instance{}}
+	return &Runner{rng: rng, cached: map[messages.CallID]*instance{}, chains: map[string]link{}}
 }
 
 // Attempt is what a runner reports for an attempt.
@@ -47,7 +48,9 @@ func (r *Runner) Run(s *messages.Start) (a Attempt) {
 	case f.Kind.Durable():
 		return r.turn(s)
 	case f.Kind.Method():
-		a.End = method(s)
+		if a.End = r.chained(s, fails); a.End == nil {
+			return Attempt{Miss: 1}
+		}
 	case f.Kind == messages.FunctionKind_FUNCTION_GENERATOR:
 		count := Argument[int](s.Arguments, 1)
 		for i := decode[int](s.Checkpoint); i < count && (!fails || r.rng.IntN(3) > 0); i++ {
@@ -71,8 +74,8 @@ func stall(reason string) *messages.Complete {
 }
 
 // method runs a method of Account that is not durable.
-func method(s *messages.Start) *messages.Complete {
-	account, changes := decode[Account](s.State), &messages.Changes{}
+func method(s *messages.Start, state []byte) *messages.Complete {
+	account, changes := decode[Account](state), &messages.Changes{}
 	account.Balance += Amount(s.Function, s.Arguments)
 	_, tick := messages.SplitMethod(Tick)
 	switch s.Function {

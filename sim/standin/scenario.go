@@ -62,6 +62,8 @@ func Scenario(rng *rand.Rand) []Action {
 		g.durable()
 	case n < 9:
 		g.loop()
+	case n < 10:
+		g.burst()
 	case n < 14:
 		g.actors()
 	case n < 18:

@@ -38,6 +38,9 @@ type callContext struct {
 	Kind       string
 	Checkpoint json.RawMessage
 	State      json.RawMessage
+	Tag, After string
+	ActorID    string `json:"actor_id"`
+	RunAhead   bool   `json:"run_ahead"`
 	Step       *struct {
 		Parent  string
 		Request uint32
@@ -85,6 +88,7 @@ func (q request) start() (*messages.Start, error) {
 	}
 	s.Kind = messages.FunctionKind(messages.FunctionKind_value["FUNCTION_"+strings.ToUpper(c.Kind)])
 	s.State, s.Checkpoint = c.State, c.Checkpoint
+	s.ActorId, s.StateTag, s.RunAhead, s.After = c.ActorID, c.Tag, c.RunAhead, c.After
 	if c.Turn != nil {
 		s.Turn = &messages.TurnStart{Turn: c.Turn.message(), Round: c.Turn.Round, Tag: c.Turn.Tag, Version: c.Turn.Version}
 		for _, t := range c.Turn.History {
@@ -147,6 +151,7 @@ func changesFrame(seq uint64, c *messages.Changes) []byte {
 		items = append(items, item)
 	}
 	all["items"] = items
+	all["base"], all["load_time"] = c.Base, c.LoadTime
 	if len(c.State) > 0 {
 		all["state"] = json.RawMessage(c.State)
 	}

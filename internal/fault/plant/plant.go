@@ -134,6 +134,7 @@ const (
 	WakeLostDuringTurn   Bug = "wake-lost-during-turn"   // an input that arrives during a turn does not start the next one
 	TurnInputsMove       Bug = "turn-inputs-move"        // a repeated turn gets the inputs that arrived since its first lease
 	FencedAttemptCommits Bug = "fenced-attempt-commits"  // a cancelled method's state is committed
+	BaseUnchecked        Bug = "base-unchecked"          // a method that ran ahead commits although it started from another state
 	SubmitOnFailure      Bug = "submit-on-failure"       // a failed method's calls are sent
 	TagIsCounter         Bug = "tag-is-counter"          // a state's tag is a version number
 	PermitFreedOnSuspend Bug = "permit-freed-on-suspend" // a suspended call releases its permit

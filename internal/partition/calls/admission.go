@@ -25,7 +25,7 @@ func enqueueRecorded(ctx *apply.Context, k *socket.Socket, id messages.CallID, e
 	if direct && len(ids) > 0 && k.Config.Kind != messages.FunctionKind_FUNCTION_READONLY_METHOD {
 		key = keyed.Load(ctx.Tx, ids[0])
 		reason, _ := key.Blocked(rules)
-		direct = reason == "" && key.Waiting == 0
+		direct = reason == "" && key.Waiting == 0 && key.Chain.Stage == keyed.ChainClosed
 	}
 	if !direct && !delayed {
 		if refusal := mailboxFull(ctx, k, 1, size); refusal != nil {
@@ -50,6 +50,7 @@ func enqueueRecorded(ctx *apply.Context, k *socket.Socket, id messages.CallID, e
 	}
 	classify(ctx, k, rec)
 	if key != nil {
+		joinChain(ctx, p, k, key, rec) // an idle actor accepts any call
 		grantPermit(ctx, key, rec)
 	}
 	lease(ctx, p, k, rec, e.Arguments)

@@ -115,6 +115,7 @@ func stale(ctx *apply.Context, id messages.CallID) *messages.Reply {
 // outcome applies the outcome of an attempt whose worker survived.
 func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
 	if c.Outcome == messages.Outcome_RELEASED {
+		releasedByHome(ctx, rec, c.Outdated)
 		if c.Started != 0 {
 			requeue(ctx, k, rec, call.Released, c.GetFailure().GetMessage())
 		} else {
@@ -122,6 +123,12 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 		}
 		return
 	}
+	if rec.After != "" && !mayCommit(ctx, rec, c.Changes) {
+		requeue(ctx, k, rec, call.Released, "the call ran ahead, and must run again on the actor's committed state")
+		return
+	}
+	rec.After = ""
+	recordLoadTime(ctx, rec, c.Changes.GetLoadTime())
 	keepProgress(ctx, rec, c.Progress)
 	if rec.Kind.Durable() {
 		ctx.Journals.Completed(ctx, k, rec, c)
@@ -295,6 +302,9 @@ func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *mess
 	if delay == 0 {
 		requeue(ctx, k, rec, call.Retried, note)
 		return
+	}
+	if rec.RunAhead {
+		breakChain(ctx, rec)
 	}
 	rec.Note(ctx.Now, call.Retried, note)
 	ctx.Leave(k, rec.State, rec.Size)

@@ -38,7 +38,14 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 			cached, affinity = parent, stepSlot(ctx.Tx, p, parent)
 		}
 	}
-	l := chooseSlot(ctx, p, affinity, resumes)
+	var l *slot.Slot
+	wait := homeWait(ctx.Tx, rec)
+	if wait > 0 && former == nil {
+		l = homeOf(ctx, p, rec, state)
+	}
+	if l == nil {
+		l = chooseSlot(ctx, p, affinity, resumes || rec.After != "")
+	}
 	warm := cached.Affinity == uint32(l.Index)+1 && cached.Node == l.Node
 	if rec.Kind.Durable() || rec.Kind.Method() {
 		rec.Affinity = uint32(l.Index) + 1
@@ -77,6 +84,7 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 	start := startEffect(ctx.Group, k, p, l, lease, rec, former, args)
 	addStored(ctx.Tx, start, rec, state)
 	leaseMaps(ctx, start, rec)
+	start.HomeWait = wait
 	if rec.Journaled() {
 		ctx.Journals.Leased(ctx, p, rec, start, warm)
 	}
@@ -85,7 +93,7 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 
 // stateOf returns the state of the actor that a call is a method of.
 func stateOf(view kv.View, rec *call.Record) actor.State {
-	if !rec.Kind.Method() {
+	if !rec.Kind.Method() || rec.After != "" {
 		return actor.State{}
 	}
 	if isReader(rec) {
@@ -167,6 +175,7 @@ func StartAgain(view kv.View, k *socket.Socket, p *processor.Processor, l *slot.
 	if rec.Kind.Method() {
 		addMaps(view, apply.LoadPartition(view).Level, start, rec)
 	}
+	start.HomeWait = homeWait(view, rec)
 	return start
 }
 
@@ -185,7 +194,7 @@ func startEffect(group messages.GroupID, k *socket.Socket, p *processor.Processo
 		Socket: k.ID, SocketName: k.Config.Name, Processor: p.ID, Function: k.Config.Function, Commit: rec.Commit,
 		Arguments: args, Timelimit: limit, Tracking: rec.Tracking, Trace: messages.Follows(rec.Trace), BuiltinEcho: p.Config.GetBuiltinEcho(),
 		Group: uint32(group), Order: lease.Order, Again: again(rec), Code: former, Kind: rec.Kind,
-		Tries: rec.Tries, Crashes: rec.Crashes, Lost: rec.Lost, MaxRetries: uint32(retries),
+		Tries: rec.Tries, Crashes: rec.Crashes, Lost: rec.Lost, MaxRetries: uint32(retries), RunAhead: rec.RunAhead, After: rec.After,
 		Canary: former != nil && former.Commit == p.Config.GetCanary().GetCode().GetCommit(),
 	}
 }

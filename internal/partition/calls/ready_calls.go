@@ -57,6 +57,10 @@ func leaseKeyed(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
 			settleKey(ctx, key)
 			return
 		}
+		if !joinChain(ctx, p, k, key, rec) {
+			settleKey(ctx, key)
+			return
+		}
 		p.Turns.Charge(rec.Size) // before the socket can leave the ring
 		k.Ready.Remove(ctx.Tx, ready.Keyed(k.Number), ready.Position{Priority: key.Next.Priority, Ticket: key.Ticket})
 		key.Ticket = 0 // unlike withdrawOffer, this keeps the socket's position in the ring

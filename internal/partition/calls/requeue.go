@@ -21,6 +21,9 @@ import (
 func queue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	rec.State = messages.CallState_QUEUED
 	rec.Session, rec.Slot, rec.Started, rec.RetryAt = "", "", 0, 0
+	if rec.RunAhead && rec.Permit {
+		leaveChain(ctx, rec)
+	}
 	switch {
 	case rec.Resumes():
 		rec.Ticket = k.Woken.Put(ctx.Tx, ready.Woken(k.Number), 0, rec.Seq)

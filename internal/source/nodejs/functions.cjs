@@ -248,9 +248,12 @@ function commentOf(node, comments) {
 
 const SETTING = /([A-Za-z_]\w*)=(?:"([^"\n]*)"|'([^'\n]*)'|(\S*))/g;
 const TAG = new RegExp(`(?<!\\S)@(task|durable|actor|readonly|webhook)(?!\\S)((?:\\s+${SETTING.source})*)`, 'g');
+// Only this setting can omit its value. Any other word after a tag begins the description.
+const BARE_SWITCH = new RegExp(`(?<!\\S)@actor(?:\\s+${SETTING.source})*\\s+run(?:_a|A)head(?!\\S)`, 'g');
 
 /** Splits a comment into its description, this product's tags, and their settings. @param {string} comment */
 function readComment(comment) {
+  comment = comment.replace(BARE_SWITCH, '$&=true');
   const tags = [...comment.matchAll(TAG)];
   const settings = tags.flatMap((tag) => [...tag[2].matchAll(SETTING)]).filter((word) => word[4] !== 'null');
   return {

@@ -14,10 +14,24 @@ class Cache {
     return value;
   }
 
+  get size() {
+    return this.#entries.size;
+  }
+
+  /** Returns a value without removing it. @param {string} key */
+  peek(key) {
+    return this.#entries.get(key);
+  }
+
+  /** @param {number} count */
+  dropOldest(count) {
+    for (; count > 0; count--) this.#entries.delete(/** @type {string} */ (this.#entries.keys().next().value));
+  }
+
   /** @param {string} key @param {T} value */
   put(key, value) {
     this.#entries.set(key, value);
-    if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(/** @type {string} */ (this.#entries.keys().next().value));
+    this.dropOldest(this.size - MAX_ENTRIES);
   }
 }
 

@@ -50,6 +50,9 @@ class Transaction {
     this.constructing = false;
     this.closed = false;
     this.commitsAnswers = false;
+    /** Whether the method may have started from an uncommitted state. */
+    this.isAhead = false;
+    this.postponed = false;
     /** The request behind each value of submit(), or for a plain method its number. @type {WeakMap<object, any>} */
     this.submitted = new WeakMap();
   }
@@ -105,6 +108,13 @@ class Transaction {
     this.checkChange();
     this.deleted = true;
     this.reminders.clear();
+  }
+
+  /** Stops a method that runs ahead. It starts again when the actor's earlier methods have committed. */
+  beforeRequest() {
+    if (!this.postponed && (!this.isAhead || this.closed)) return;
+    this.postponed = true;
+    throw new Error("the method will start again when the actor's earlier methods have committed");
   }
 
   checkChange() {

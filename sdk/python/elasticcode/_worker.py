@@ -109,11 +109,18 @@ def flush_before_results(flush: Callable[[], None]) -> bool:
     return True
 
 
+def before_request() -> None:
+    """Stops the running method if it runs ahead, because an API request could reveal uncommitted state."""
+    if getattr(running := scope.get(), "is_ahead", False):
+        running.before_request()
+
+
 def lent_cpu(blocks: bool = False) -> AbstractContextManager[None]:
     """Returns the context for a wait. In a worker it lends the CPU, possibly to the awaited call.
 
     blocks means that the wait blocks its thread, including any event loop on it.
     """
+    before_request()
     lending = sys.modules.get("flow_runner.lending")
     if lending is None:
         return _NOT_LENT

@@ -36,8 +36,9 @@ def actor(cls: Any = None, /, *, name: str | None = None, **settings: Any) -> An
 
     `expire` is a duration. If an actor receives no call for that long, its state is deleted. `name` is the name under
     which the state is stored, and defaults to the class's name. Set it to the old name when you rename a class. In
-    an app, it can include the old module, as in `name="old.module.Cart"`. The other settings are those of `@task`, and
-    apply to every method.
+    an app, it can include the old module, as in `name="old.module.Cart"`. With `run_ahead=True`, a method can
+    start before the previous one has committed, so it must have no effects outside Flow. The other settings are those
+    of `@task`, and apply to every method.
     """
     _settings.check("actor", settings, ACTOR, ("name",))
 

@@ -37,6 +37,8 @@ type Class struct {
 	Scope  uint32
 	Expire int64  // milliseconds; 0 if state never expires
 	Actors uint64 // those that have state
+
+	LoadTime int64 // milliseconds that the constructor last took; 0 unless that exceeds messages.SlowLoad
 }
 
 func nameKey(processor, class string) []byte {
@@ -63,7 +65,11 @@ func LoadClass(view kv.View, scope uint32) (*Class, bool) {
 		return nil, false
 	}
 	r := codec.Reader{What: "actor class", Rest: value}
-	return &Class{scope, r.Int(), r.Uint()}, true
+	c := &Class{Scope: scope, Expire: r.Int(), Actors: r.Uint()}
+	if r.More() {
+		c.LoadTime = r.Int()
+	}
+	return c, true
 }
 
 // ClassNames returns the names of a processor's classes.
@@ -83,7 +89,11 @@ func NewClass(tx kv.Tx, processor, name string, scope uint32) *Class {
 
 // Save writes the class.
 func (c *Class) Save(tx kv.Tx) {
-	tx.Set(scoped(classes, c.Scope), binary.AppendUvarint(binary.AppendVarint(nil, c.Expire), c.Actors))
+	b := binary.AppendUvarint(binary.AppendVarint(nil, c.Expire), c.Actors)
+	if c.LoadTime > 0 {
+		b = binary.AppendVarint(b, c.LoadTime)
+	}
+	tx.Set(scoped(classes, c.Scope), b)
 }
 
 // Delete removes the class, but not the entries that Remains returns.

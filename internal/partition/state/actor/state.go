@@ -28,6 +28,15 @@ func Load(view kv.View, id keyed.ID) State {
 	return decode(bytes.Clone(value))
 }
 
+// Tag returns the tag of an actor's state, or "" if it has none.
+func Tag(view kv.View, id keyed.ID) string {
+	value, ok := view.Get(id.StoreKey(states))
+	if !ok {
+		return ""
+	}
+	return decode(value).Tag
+}
+
 // Exists reports whether an actor has state.
 func Exists(view kv.View, id keyed.ID) bool {
 	_, ok := view.Get(id.StoreKey(states))

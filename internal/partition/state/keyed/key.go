@@ -88,6 +88,7 @@ type Key struct {
 
 	Permits uint64
 	Holders []uint64 // up to messages.MaxBusyLimit of the calls with a permit, oldest first
+	Chain   Chain
 
 	Pace        ratelimit.Limit
 	Pending     uint64 // the waiting call that the next debounced call replaces
@@ -155,6 +156,7 @@ func (k *Key) Release(seq uint64) {
 	}
 	k.Permits--
 	if i := slices.Index(k.Holders, seq); i >= 0 {
+		k.shortenChain(i)
 		k.Holders = slices.Delete(k.Holders, i, i+1)
 	}
 }
@@ -177,6 +179,9 @@ func (k *Key) Save(tx kv.Tx) {
 	}
 	if b = codec.Flag(b, k.Rate != nil); k.Rate != nil {
 		b = codec.Text(b, *k.Rate)
+	}
+	if k.Chain != (Chain{}) {
+		b = binary.AppendUvarint(append(b, byte(k.Chain.Stage)), k.Chain.Void)
 	}
 	tx.Set(k.StoreKey(records), b)
 	k.stored = true
@@ -205,6 +210,9 @@ func decode(id ID, value []byte) *Key {
 	if r.Flag() {
 		rate := r.Text()
 		k.Rate = &rate
+	}
+	if r.More() {
+		k.Chain = Chain{ChainStage(r.Uint()), r.Uint()}
 	}
 	return k
 }

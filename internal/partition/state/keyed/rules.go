@@ -59,7 +59,7 @@ func (k *Key) Blocked(rules *messages.KeyRules) (reason string, until int64) {
 	if k.Paused {
 		return Paused, 0
 	}
-	if limit := k.Limit(rules); limit > 0 && k.Permits >= limit {
+	if limit := k.Limit(rules); limit > 0 && k.Permits >= limit && !k.canExtendChain() {
 		return AtLimit, 0
 	}
 	if k.QuietAt != 0 {

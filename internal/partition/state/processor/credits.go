@@ -98,6 +98,25 @@ func (c *Credits) full() (full, over bool) {
 	return holding >= c.most, holding > c.most
 }
 
+// AtLimit reports whether only the slots that already hold calls may take more.
+func (c *Credits) AtLimit() bool {
+	full, _ := c.full()
+	return full
+}
+
+// ByHash returns the index of the slot that a hash belongs to, and skips idle spare slots. It uses
+// rendezvous hashing, so few hashes move when a slot opens or closes.
+func (c *Credits) ByHash(hash uint64) (index uint16) {
+	var best uint64
+	for i, l := range c.load {
+		score := (hash ^ uint64(i+1)*0x9e3779b97f4a7c15) * 0xbf58476d1ce4e5b9
+		if l != none && l != spare && score >= best {
+			best, index = score, uint16(i)
+		}
+	}
+	return index
+}
+
 // Busy returns the indexes of the slots that may hold calls.
 func (c *Credits) Busy() (all []uint16) {
 	for i, l := range c.load {

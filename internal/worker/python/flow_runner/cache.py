@@ -26,6 +26,14 @@ class Cache:
         self.size -= size
         return value
 
+    def peek(self, key: Hashable) -> Any:
+        """Returns a value without removing it, or None."""
+        return self.entries.get(key, (None,))[0]
+
+    def drop_oldest(self, count: int) -> None:
+        for _ in range(count):
+            self.dropped(self.take(next(iter(self.entries))))
+
     def put(self, key: Hashable, value: Any, size: int) -> None:
         """Adds a value, which is kept even if it alone exceeds the limit."""
         if key in self.entries:

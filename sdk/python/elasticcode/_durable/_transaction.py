@@ -6,9 +6,13 @@ docs/internals/worker-protocol.md specifies their JSON. See _scope for the rules
 from __future__ import annotations
 
 import json
+from time import perf_counter_ns
 
 from .._values import _edition
 from .._values._rejection import Rejected as Rejected
+from ._aliases import Aliases
+from ._class_defaults import ClassDefaults
+from ._depth import check_depth
 from ._draft import MAX_STATE, Draft
 from ._writes import Writes, declared_maps
 
@@ -74,12 +78,18 @@ class Request:
         return f'{text},"args":{self.args}}}' if self.args else text + "}"
 
 
+class Postponed(BaseException):
+    """Stops a method that runs ahead. It starts again when the actor's earlier methods have committed."""
+
+
 class Transaction:
     """What one run of a method has changed, apart from its attributes."""
 
     durable = False
     has_call_options = True  # absent in older workers, which would drop the tags of a request, and the start time of a wrapper
     commits_answers = False  # otherwise a method sends its answers immediately
+    is_ahead = False  # the method may have started from an uncommitted state
+    postponed = False
 
     def __init__(self, actor: type | None, actor_id: str) -> None:
         self.actor, self.actor_id = actor, actor_id
@@ -123,6 +133,12 @@ class Transaction:
         self.deleted = True
         self.reminders.clear()
 
+    def before_request(self) -> None:
+        """Is called before a request to Flow that is not part of the transaction."""
+        if self.is_ahead and not self.ended:
+            self.postponed = True  # in case the method catches the exception
+            raise Postponed
+
     def check_change(self) -> None:
         if self.ended:
             raise Rejected("the actor's method has already returned, so this change can no longer be saved")
@@ -164,11 +180,6 @@ class Activation:
         assert transaction.actor is not None
         self._maps = declared_maps(transaction.actor)
         self._writes: Writes | None = None  # of the running method
-        transaction.constructing = True
-        self.instance = transaction.actor()
-        transaction.constructing = False
-        if not hasattr(self.instance, "__dict__"):
-            raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
         self._encode, self._store, self._durable = encode, store, transaction.durable
         self._encode_declared = encode  # _encode also writes the stored fields that the code does not declare
         self._declared: State | None = None
@@ -176,16 +187,27 @@ class Activation:
             from .._values._declarations import state_of  # slow to import
 
             self._declared = state_of(transaction.actor)
+        self._class_defaults = ClassDefaults(transaction.actor, encode, self._declared)
+        transaction.constructing, began = True, perf_counter_ns()
+        self.instance = self._class_defaults.construct()
+        self.load_time = (perf_counter_ns() - began) // 1_000_000 + 1  # milliseconds
+        transaction.constructing = False
+        if not hasattr(self.instance, "__dict__"):
+            raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
         defaults = self._checked()
         self._names = defaults.keys()
         draft = Draft(encode, defaults, "state")
         self._defaults: Draft | None = draft  # dropped after the first load if they need stored blobs
         self.state, self._has_blobs = draft.data, draft.has_stored_blobs()
+        self._aliases = Aliases(self.instance, defaults, encode)
         self._originals: Originals | None = None
         self._has_initial = False  # the stored state lacks an attribute that the constructor has set
 
     def _public(self) -> dict[str, Any]:
-        return {name: value for name, value in vars(self.instance).items() if name[:1] != "_"}
+        state = {name: value for name, value in vars(self.instance).items() if name[:1] != "_"}
+        if self._class_defaults.names:
+            self._class_defaults.omit_unchanged(state)
+        return state
 
     def _checked(self) -> dict[str, Any]:
         """Returns the public attributes, unless one of them would not be loaded as it is."""
@@ -223,7 +245,8 @@ class Activation:
         attributes = vars(self.instance)
         for name, value in stored.items():
             if name[:1] != "_":
-                attributes[name] = value
+                attributes[name] = self._aliases.kept.get(name, value)
+        self._class_defaults.add(attributes)
         if not known or self._has_blobs:  # the node has replaced the URLs of new blobs
             draft = Draft(self._encode, self._public(), "state", originals)
             if draft.contents and originals is None:  # only Originals can detect a change of these
@@ -241,16 +264,24 @@ class Activation:
 
         With initial, values from the constructor count as a change until they are stored, if they fit in a state.
         """
-        draft = Draft(self._encode, self._checked(), "state", self._originals)
+        public = self._checked()
+        draft = Draft(self._encode, public, "state", self._originals)
         self._has_blobs = draft.has_stored_blobs()
         unchanged = draft.data == self.state and not (initial and self._has_initial and len(draft.data) <= MAX_STATE)
         writes, self._writes = self._writes, None
         if writes is not None and writes.finish(self.instance):
             unchanged = False
+        self._aliases.update(public, self._has_blobs)
+        if not unchanged:
+            check_depth(draft.data, lambda: draft.load() if self._declared is None else self._declared.read(draft.load(), self._durable))
         self.state, state = draft.data, None if unchanged else draft.send(self._store)
         if self._has_blobs:  # an idle instance must not use their memory
             self._clear()
         return state
+
+    def can_run_ahead(self) -> bool:
+        """Reports whether the state's JSON is all that the next method needs."""
+        return not self._has_blobs
 
     def _clear(self) -> None:
         attributes = vars(self.instance)

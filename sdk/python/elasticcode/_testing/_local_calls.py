@@ -496,6 +496,8 @@ class Scheduler:
                     self.stop(reminder, "", False)
         elif "state" in changes:
             self.states[call.key] = json.dumps(changes["state"])
+            if is_durable(call.function):  # it had its own instance, so the idle one is outdated
+                self.activations.pop(call.key, None)
         if "maps" in changes:
             if any(other.key == call.key for other in self._running):  # a read-only method keeps its version
                 self.maps[call.key] = Maps(self.maps[call.key])

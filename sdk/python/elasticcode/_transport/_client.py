@@ -197,6 +197,7 @@ class Request:
         parent: str = "",
         trace: bytes = b"",
     ) -> None:
+        _worker.before_request()
         self.network, self.method, self.deadline, self._silence = network, method, deadline, silence
         self.uncertain = False  # an earlier attempt may have taken effect
         self._fields, self._wait, self._retry_for, self._parent, self._trace = fields, wait, retry_for, parent, trace

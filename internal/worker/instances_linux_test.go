@@ -1,0 +1,179 @@
+package worker
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+const pythonInstances = `
+import time
+from elasticcode import actor, connect
+
+@actor
+class Board:
+    def __init__(self):
+        self.rows, self._calls, self._index = [{"n": 0}], 0, None
+        self._early = self.rows
+    def calls(self):
+        self._calls += 1
+        return self._calls
+    def indexed(self):
+        self._index = self._index or {"first": self.rows[0]}
+        self._index["first"]["n"] += 1
+    def early(self):
+        self._early.append(1)
+    def deep(self):
+        for _ in range(250):
+            self.rows = [self.rows]
+    def hold(self):
+        self._model, self._cycle = b"x" * (16 << 20), self
+        return int(open("/proc/self/statm").read().split()[1]) >> 8
+    def ask(self, address):
+        try:
+            connect(address).ask("Objects/List", {})
+        except BaseException:
+            pass
+
+@actor
+class Slow:
+    def __init__(self):
+        time.sleep(0.01)
+    def calls(self):
+        pass
+`
+
+const nodeInstances = `
+exports.Board = class Board {
+  rows = [{n: 0}]; _calls = 0; _early = this.rows
+  calls() { return ++this._calls }
+  indexed() { (this._index ??= new Map([["first", this.rows[0]]])).get("first").n++ }
+  early() { this._early.push(1) }
+  deep() { for (let i = 0; i < 250; i++) this.rows = [this.rows] }
+  hold() { this._model = Buffer.alloc(16 << 20, 1); return process.memoryUsage.rss() >> 20 }
+  async ask(address) { await elasticcode.connect(address).call("0193a1b2-c3d4-7001-8f00-0123456789ab").cancel().catch(() => {}) }
+}
+exports.Slow = class Slow {
+  constructor() { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10) }
+  calls() {}
+}`
+
+// actorSubject stores the state of one actor, as its partition would.
+type actorSubject struct {
+	*subject
+	calls int
+	state []byte
+	tag   string
+}
+
+func withActors(t *testing.T, test func(*testing.T, *actorSubject)) {
+	run := func(t *testing.T, s *subject) {
+		expect[Ready](s)
+		test(t, &actorSubject{subject: s})
+	}
+	t.Run("Python", func(t *testing.T) { run(t, start(t, pythonInstances)) })
+	t.Run("Node.js", func(t *testing.T) { run(t, inNodeJS(t, nodeInstances)) })
+}
+
+func (s *actorSubject) invoke(method string, changes ...func(*Work)) *Done {
+	s.calls++
+	w := work(fmt.Sprint(s.calls), method, `"ada"`)
+	w.Kind, w.ActorID, w.State, w.StateTag = messages.FunctionKind_FUNCTION_METHOD, "ada", s.state, s.tag
+	for _, change := range changes {
+		change(&w)
+	}
+	d := nodeAttempt(s.subject, w)
+	if state := d.Changes.GetState(); len(state) > 0 {
+		s.state, s.tag = state, messages.StateTag(w.Call, w.Attempt)
+	}
+	return d
+}
+
+func TestWriteThroughAnAliasIsStoredOrRefused(t *testing.T) {
+	withActors(t, func(t *testing.T, s *actorSubject) {
+		for range 3 {
+			s.invoke("Board.indexed")
+		}
+		if d := s.invoke("Board.early"); d.Outcome != messages.Outcome_BAD_RESULT || !strings.Contains(d.Failure.Message, "._early") {
+			t.Errorf("a write through the constructor's alias: %s", nodeSummary(d))
+		}
+		if string(s.state) != `{"rows":[{"n":3}]}` {
+			t.Errorf("state = %s", s.state)
+		}
+	})
+}
+
+func TestEveryCommittedStateCanBeLoaded(t *testing.T) {
+	withActors(t, func(t *testing.T, s *actorSubject) {
+		d := s.invoke("Board.deep")
+		for d.Outcome == messages.Outcome_OK {
+			d = s.invoke("Board.deep")
+		}
+		if next := s.invoke("Board.calls"); d.Outcome != messages.Outcome_BAD_RESULT || !strings.Contains(d.Failure.Message, "nested too deeply") || next.Outcome != messages.Outcome_OK {
+			t.Errorf("write %d: %.200s; the next call: %.200s", s.calls-1, nodeSummary(d), nodeSummary(next))
+		}
+	})
+}
+
+func TestReaderOfAnOlderStateKeepsTheNewerInstance(t *testing.T) {
+	withActors(t, func(t *testing.T, s *actorSubject) {
+		reads := func(w *Work) { w.Kind = messages.FunctionKind_FUNCTION_READONLY_METHOD }
+		older := func(w *Work) { w.State, w.StateTag = nil, "" }
+		got := ""
+		for _, changes := range [][]func(*Work){{}, {reads}, {reads, older}, {reads, older}, {}} {
+			got += string(s.invoke("Board.calls", changes...).Result)
+		}
+		if got != "12123" {
+			t.Errorf("the instances counted %s", got)
+		}
+	})
+}
+
+func TestSlowConstructorIsReportedOnce(t *testing.T) {
+	withActors(t, func(t *testing.T, s *actorSubject) {
+		cold, warm := s.invoke("Slow.calls"), s.invoke("Slow.calls")
+		fast := s.invoke("Board.calls", func(w *Work) { w.SlowLoad = true })
+		if cold.Changes.GetLoadTime() < 10 || warm.Changes != nil || fast.Changes.GetLoadTime() == 0 {
+			t.Errorf("cold: %v; warm: %v; no longer slow: %v", cold.Changes, warm.Changes, fast.Changes)
+		}
+	})
+}
+
+func TestIdleInstancesFitTheMemoryLimit(t *testing.T) {
+	withActors(t, func(t *testing.T, s *actorSubject) {
+		const limit = 256 // MiB
+		for i := range 24 {
+			d := s.invoke("Board.hold", func(w *Work) { w.ActorID, w.Memory = fmt.Sprint(i), limit<<20 })
+			if used, err := strconv.Atoi(string(d.Result)); err != nil || used > limit {
+				t.Fatalf("actor %d: %s", i, nodeSummary(d))
+			}
+		}
+	})
+}
+
+func TestMethodThatRunsAheadSendsNoRequest(t *testing.T) {
+	withActors(t, func(t *testing.T, s *actorSubject) {
+		s.invoke("Board.calls", func(w *Work) { w.RunAhead = true })
+		follows := func(w *Work) { w.RunAhead, w.After, w.State, w.StateTag = true, s.tag, nil, "" }
+		base := s.tag
+		if d := s.invoke("Board.indexed", follows); d.Changes.GetBase() != base {
+			t.Fatalf("a method without a request: %s", nodeSummary(d))
+		}
+		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			t.Errorf("the method sent %s", r.URL)
+			w.WriteHeader(http.StatusBadRequest)
+		}))
+		defer api.Close()
+		to := func(w *Work) {
+			w.Arguments.Positional = append(w.Arguments.Positional, strconv.AppendQuote(nil, api.URL))
+		}
+		if d := s.invoke("Board.ask", follows, to); d.Miss != 1 {
+			t.Errorf("got %s, want a miss", nodeSummary(d))
+		}
+	})
+}

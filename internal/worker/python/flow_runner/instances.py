@@ -1,0 +1,60 @@
+"""What a worker keeps of actors between their calls. docs/internals/worker-protocol.md has the rules."""
+
+from __future__ import annotations
+
+import json
+
+from .cache import Cache
+from .memory import Evictor
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Hashable
+
+INSTANCE_BYTES = 2 << 10  # an estimate, without the state
+SLOW_LOAD = 5  # milliseconds, as in messages/run_ahead.go
+
+
+class Instances:
+    """Idle instances. An actor has a second one if a reader needed another state, which may be an older one."""
+
+    def __init__(self) -> None:
+        self.cache = Cache()  # (activation, tag) by actor, and by whether it is the second one
+        self.evictor = Evictor(self.cache)
+
+    def take(self, actor: Hashable, tag: str, readonly: bool) -> Any:
+        """Removes and returns the activation with a tag, or None."""
+        first, second = self.cache.peek((actor, False)), self.cache.take((actor, True))
+        if first is not None and (first[1] == tag or not readonly):
+            self.cache.take((actor, False))
+            if first[1] == tag:
+                return first[0]
+        return second[0] if second is not None and second[1] == tag else None
+
+    def put(self, actor: Hashable, activation: Any, tag: str, readonly: bool, memory: int) -> None:
+        is_second = readonly and self.cache.peek((actor, False)) is not None
+        self.cache.put((actor, is_second), (activation, tag), INSTANCE_BYTES + 4 * len(activation.state))
+        self.evictor.check(memory)
+
+
+class Chains:
+    """The state that each actor's last method with run_ahead has left."""
+
+    def __init__(self) -> None:
+        self.cache = Cache()
+
+    def begin(self, actor: Hashable, context: dict[str, Any]) -> tuple[str, str] | None:
+        """Returns the JSON and the tag of the state that a method starts from, if they are known."""
+        last = self.cache.take(actor)
+        if "after" in context:
+            return last[1:] if last is not None and last[0] == context["after"] else None
+        try:
+            return json.dumps(context.get("state"), allow_nan=False), context.get("tag", "")
+        except ValueError:  # a number is too large for a float
+            return None
+
+    def end(self, actor: Hashable, attempt: str, state: str, tag: str) -> None:
+        self.cache.put(actor, (attempt, state, tag), INSTANCE_BYTES + len(state))
+
+
+INSTANCES, CHAINS = Instances(), Chains()

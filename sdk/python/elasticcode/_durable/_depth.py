@@ -1,0 +1,33 @@
+"""Refuses a state that is too deep to load. See _scope for the rules on imports."""
+
+from __future__ import annotations
+
+from .._values._rejection import Rejected
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Callable
+
+_SAFE_DEPTH = 40
+_MARGIN = 20  # frames by which the next call's stack may be deeper than this one's
+_SQUARE = bytes.maketrans(b"{}", b"[]")
+_OTHERS = bytes(set(range(256)) - set(b'[]{}"'))
+
+
+def check_depth(data: bytes, load: Callable[[], object]) -> None:
+    """Calls load if a state's JSON is deep, and raises Rejected if the stack overflows."""
+    if len(data) <= 2 * _SAFE_DEPTH:
+        return
+    marks = data.replace(b"\\\\", b"").replace(b'\\"', b"").translate(_SQUARE, _OTHERS).replace(b'""', b"")
+    brackets = b"".join(marks.split(b'"')[::2])  # without those in strings
+    for _ in range(_SAFE_DEPTH):
+        if not (brackets := brackets.replace(b"[]", b"")):
+            return
+
+    def below(frames: int) -> object:
+        return below(frames - 1) if frames else load()
+
+    try:
+        below(_MARGIN)
+    except RecursionError:
+        raise Rejected("state is nested too deeply to be loaded again; store a chain of objects as a list") from None
