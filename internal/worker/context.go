@@ -78,6 +78,7 @@ func appendInput(b []byte, in *messages.TurnInput) []byte {
 		b = stringMember(b, "state", in.State.String())
 	case messages.InputKind_INPUT_EVENT:
 		b = stringMember(b, "event", in.Event)
+		b = intMember(b, "order", int64(in.Order))
 		b = hexMember(b, "ask", in.Ask)
 	case messages.InputKind_INPUT_CANCEL:
 		b = stringMember(b, "reason", in.Reason)

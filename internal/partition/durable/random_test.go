@@ -89,7 +89,7 @@ func newNetwork(t *testing.T, seed uint64) *network {
 		pinned: map[messages.CallID]string{}, parents: map[messages.CallID]*history{}, seen: map[messages.CallID]bool{}}
 	for _, g := range partitions {
 		n.replicas[g] = &replica{machine: partition.Machine{Group: g, Supports: messages.FeatureLevel}, state: kv.NewMap(), twin: kv.NewMap(), boot: 1}
-		n.do(g, &messages.SetFeatureLevel{Level: []uint32{messages.LevelDurable, messages.LevelReplay2}[seed/2%2]})
+		n.do(g, &messages.SetFeatureLevel{Level: []uint32{messages.LevelDurable, messages.LevelReplay2, messages.LevelReplay3}[seed/2%3]})
 		n.deploy(g)
 		n.do(g, &messages.ConfigureSocket{Socket: "A", Name: "A", Processor: "P", Function: "a", Retention: &messages.Retention{Calls: int64(seed % 2)}})
 		n.do(g, &messages.ConfigureSocket{Socket: "F", Name: "F", Processor: "P", Function: "f", Kind: messages.FunctionKind_FUNCTION_DURABLE})

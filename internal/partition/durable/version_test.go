@@ -171,3 +171,22 @@ func TestRepeatedCancellationIsNoted(t *testing.T) {
 	want(t, "history", w.lastEvent("f"), "ignored: the function was already asked to cancel: not needed")
 	w.wantSuspended("f")
 }
+
+func TestAnswersRecordTheirOrderFromVersion3On(t *testing.T) {
+	for level, expected := range map[uint32]string{messages.LevelReplay2: "2 false false", messages.LevelReplay3: "3 true true"} {
+		w := newWorld(t)
+		w.Do(&messages.SetFeatureLevel{Level: level})
+		w.suspend(w.begin("f"), awaits("add", "close"))
+		w.pause("f")
+		for i, event := range []string{"add", "add", "close"} {
+			w.Do(answerOf("f", event, fmt.Sprint(i), fmt.Sprint(i)))
+		}
+		w.resume("f")
+		start := w.turn("f", "add 0", "close 2")
+		w.suspend(start, awaits("add"))
+		direct, stored := start.Turn.Turn.Inputs, w.turn("f", "add 1").Turn.Turn.Inputs[0]
+		want(t, "version and order", fmt.Sprint(start.Turn.Version, direct[0].Order < stored.Order, stored.Order < direct[1].Order), expected)
+		w.end(w.turn("f", "add 1"), messages.Outcome_OK, &messages.Changes{})
+		w.wantNothingAfterRetention()
+	}
+}

@@ -61,6 +61,9 @@ func AcceptAnswer(ctx *apply.Context, rec *call.Record, m *messages.Answer, ask 
 	if m.Refuse && ctx.Partition.Level >= messages.LevelDurable {
 		in.Error = call.Bound(in.Error)
 	}
+	if rec.Kind.Durable() && ctx.Partition.Level >= messages.LevelReplay3 {
+		in.Order = box.NextOrder(ctx.Tx)
+	}
 	if early {
 		values.AddNames(ctx, messages.References(in.Value))
 		box.Append(ctx.Tx, in)

@@ -47,6 +47,18 @@ async def collect(n):
     return [await event("go") for _ in range(n)]
 
 @durable
+async def basket():
+    items = []
+
+    async def add():
+        while True:
+            items.append(await event("add"))
+
+    asyncio.ensure_future(add())
+    await event("close")
+    return items
+
+@durable
 async def review(size):
     try:
         return await event("publish", question={"text": "é" * size})
@@ -273,6 +285,12 @@ class InProcess(Asks, unittest.TestCase):
 
     def tearDown(self):
         self.assertEqual(self.local.dead_letters, [])
+
+    def test_answers_keep_their_order_across_events(self):
+        call = Socket("talk.basket").options(delay="1h").enqueue()
+        for value, name in enumerate(("add", "add", "add", "close", "add")):
+            call.answer(name, value)
+        self.assertEqual(call.get(), [0, 1, 2])
 
     def test_a_workflow_part_has_no_question_or_reply(self):
         with self.assertRaisesRegex(Refused, "only in a @durable function"):

@@ -83,6 +83,14 @@ func (b Inbox) Remember(tx kv.Tx, id string) {
 	tx.Set(b.idKey(id), []byte{})
 }
 
+// NextOrder returns a positive number that is higher than any that it has returned for this inbox.
+func (b Inbox) NextOrder(tx kv.Tx) uint64 {
+	h, _ := b.header(tx)
+	h.next++
+	b.save(tx, h)
+	return h.next - middle
+}
+
 // Append adds an answer after the others. The caller counts its large value.
 func (b Inbox) Append(tx kv.Tx, in *messages.TurnInput) {
 	h, _ := b.header(tx)
