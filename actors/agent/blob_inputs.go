@@ -116,7 +116,7 @@ func stateBlobsToFetch(env *messages.Environment, state []byte) (refs []messages
 
 // needsFetch reports whether a call's values must be read or converted before a worker gets them.
 func needsFetch(start *messages.Start) bool {
-	return len(messages.References(start.Arguments.Values()...))+len(turnReferences(start.Turn)) > 0 ||
+	return len(messages.References(neededArguments(start.Arguments, start.Turn).Values()...))+len(turnReferences(start.Turn)) > 0 ||
 		messages.HasBlobs(start.State) || messages.HasBlobs(start.Checkpoint)
 }
 

@@ -21,6 +21,10 @@ const (
 // supervisor starts both again, more slowly each time. The slot above it is
 // told of the end by gone.
 type owner struct {
+	// interrupted is the response of a stopped attempt. Its threads can run until the worker has exited,
+	// so a retry or a compensation must not start before then.
+	interrupted *Done
+
 	system  *actors.System
 	workers Workers
 	env     messages.Environment
@@ -330,6 +334,10 @@ func (o *owner) events(c actor.Context, some []Event) {
 		case Wants:
 			c.Send(o.slot, &wantsCPU{o.generation})
 		case *Done:
+			if o.cause != crashed && e.Outcome == messages.Outcome_RELEASED && e.Failure != nil {
+				o.interrupted = e
+				continue
+			}
 			if !o.finish(c, e) {
 				continue
 			}
@@ -338,6 +346,10 @@ func (o *owner) events(c actor.Context, some []Event) {
 				o.fed[0].read()
 			}
 		case Exited:
+			if o.interrupted != nil && o.finish(c, o.interrupted) {
+				ended = append(ended, o.interrupted)
+			}
+			o.interrupted = nil
 			o.told(c, ended)
 			o.fail(c, e)
 		}

@@ -58,6 +58,15 @@ func callSize(start *messages.Start) (bytes uint64) {
 	return bytes
 }
 
+// neededArguments returns a call's arguments, or nil if a frame with this turn cannot start the durable
+// function. Arguments with blobs are kept, so that the call can pass those on without a permission check.
+func neededArguments(a *messages.Arguments, t *messages.TurnStart) *messages.Arguments {
+	if t.GetTurn().GetNumber() <= 1 || len(t.History) > 0 && t.History[0].Number == 1 || slices.ContainsFunc(a.Values(), messages.HasBlobs) {
+		return a
+	}
+	return nil
+}
+
 // turnReferences returns the large values and blobs in a turn's inputs and history.
 func turnReferences(t *messages.TurnStart) (refs []messages.Reference) {
 	if t == nil {

@@ -206,3 +206,25 @@ func TestSlotKeepsOneCallAfterRecallingAll(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyAFrameThatStartsTheFunctionHasItsArguments(t *testing.T) {
+	rows, withBlob := messages.Only([]byte("[1]")), messages.Only(inputBlob.Stored())
+	turn := func(number uint32, history ...*messages.Turn) *messages.TurnStart {
+		return &messages.TurnStart{Turn: &messages.Turn{Number: number}, History: history}
+	}
+	for name, test := range map[string]struct {
+		turn        *messages.TurnStart
+		given, want *messages.Arguments
+	}{
+		"a plain call":     {nil, rows, rows},
+		"the first turn":   {turn(1), rows, rows},
+		"a cold worker":    {turn(2, &messages.Turn{Number: 1}), rows, rows},
+		"a warm worker":    {turn(2), rows, nil},
+		"a partial replay": {turn(3, &messages.Turn{Number: 2}), rows, nil},
+		"a blob":           {turn(2), withBlob, withBlob},
+	} {
+		if got := neededArguments(test.given, test.turn); got != test.want {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}

@@ -238,13 +238,14 @@ func (c *crew) readValues(ctx context.Context, l *lease, missed uint32, env *mes
 	if m.turn, m.err = readHistory(ctx, c.partitions, l.start, missed); m.err != nil {
 		return m
 	}
-	if size := textSize(append(l.start.Arguments.References(), turnReferences(m.turn)...)); size > 0 {
+	arguments := neededArguments(l.start.Arguments, m.turn)
+	if size := textSize(append(arguments.References(), turnReferences(m.turn)...)); size > 0 {
 		if m.err = c.arguments.Acquire(ctx, size); m.err != nil {
 			return m
 		}
 		m.release = func() { c.arguments.Release(size) }
 	}
-	if m.arguments, m.err = texts(ctx, c.values, group, l.start.Arguments); m.err == nil {
+	if m.arguments, m.err = texts(ctx, c.values, group, arguments); m.err == nil {
 		m.err = resolveInputs(ctx, c.values, group, m.turn)
 	}
 	if m.err == nil {

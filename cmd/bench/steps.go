@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/messages"
@@ -31,7 +32,7 @@ func stepLoads(ctx context.Context, o options, dir string, r *Report) error {
 		return err
 	}
 	defer w.Close()
-	for _, function := range []string{"empty_children", "empty_steps", "yielded_items", "emitted_items", "tool_calls"} {
+	for _, function := range []string{"empty_children", "empty_steps", "yielded_items", "emitted_items", "tool_calls", "step_cpu"} {
 		socket := &messages.Socket{Processor: "stateful", Queue: "bench", Function: function}
 		if _, err := w.clients[0].Create(ctx, &messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: "stateful." + function, Enabled: true, Spec: &messages.Object_Socket{Socket: socket}}); err != nil {
 			return err
@@ -60,6 +61,30 @@ func stepLoads(ctx context.Context, o options, dir string, r *Report) error {
 	}
 	r.addResource(1, fmt.Sprintf("journal of %d tool calls", toolCalls), sizes[0]/1024, "KiB")
 	addRatio(r, fmt.Sprintf("journal of %d tool calls / %d", 2*toolCalls, toolCalls), sizes[1], sizes[0])
+	return w.compareStepCPU(ctx, o.steps, r)
+}
+
+// compareStepCPU measures the worker's CPU time for a step of a function with a small and a large argument.
+func (w *network) compareStepCPU(ctx context.Context, steps int, r *Report) error {
+	var took [2][]float64
+	for range stepRounds {
+		for i, rows := range [...]int{100, 10_000} {
+			list := strings.Join(slices.Repeat([]string{`{"id":1234,"mail":"user1234@example.org"}`}, rows), ",")
+			data := fmt.Sprintf("[%d,[%s]]", steps, list)
+			call, err := w.clients[0].Call(ctx, &messages.RunRequest{Socket: "stateful.step_cpu", Data: &data})
+			if err != nil {
+				return err
+			}
+			seconds, err := strconv.ParseFloat(call.GetResult(), 64)
+			if err != nil {
+				return fmt.Errorf("call %s is %s: %v", call.GetId(), call.GetState(), call.GetError())
+			}
+			took[i] = append(took[i], seconds)
+		}
+	}
+	slices.Sort(took[0])
+	slices.Sort(took[1])
+	addRatio(r, "worker CPU of a step with 10,000 rows / 100 rows", took[1][stepRounds/2], took[0][stepRounds/2])
 	return nil
 }
 

@@ -40,6 +40,7 @@ const compensation = "shop.step"
 // instance is a round of a durable call between two turns.
 type instance struct {
 	start *messages.Start // of the turn that is running
+	key   string          // the first argument
 	steps []Step          // those that have not begun
 	step  Step            // the one that is waiting
 	tag   uint32          // of the last turn that it ran; 0 during a replay
@@ -68,7 +69,7 @@ type instance struct {
 }
 
 func newInstance(s *messages.Start) *instance {
-	return &instance{start: s, closures: map[uint32][]byte{}, steps: Argument[[]Step](s.Arguments, 1)}
+	return &instance{start: s, key: Argument[string](s.Arguments, 0), closures: map[uint32][]byte{}, steps: Argument[[]Step](s.Arguments, 1)}
 }
 
 // Replay runs the committed turns of one round directly, without a cache or a journal, and returns
@@ -284,7 +285,7 @@ func (in *instance) begin(s Step) {
 	case doAsk:
 		in.converse()
 	case doContinue:
-		next := arguments(Argument[string](in.start.Arguments, 0), in.steps)
+		next := arguments(in.key, in.steps)
 		if in.start.Kind.Method() {
 			next = arguments(in.steps) // the partition adds the actor's ID
 		}

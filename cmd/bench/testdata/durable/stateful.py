@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import time
 from collections.abc import Iterator
 
 import elasticcode
@@ -56,6 +58,14 @@ async def empty_children(count: int) -> None:
 async def empty_steps(count: int) -> None:
     for _ in range(count):
         await elasticcode.step("empty", int)
+
+
+@durable
+async def step_cpu(count: int, rows: list) -> float:
+    """Returns the mean CPU time of a step and its turn, over the consecutive steps that ran in one process."""
+    samples = [await elasticcode.step("clock", lambda: [os.getpid(), time.process_time()]) for _ in range(count + 1)]
+    spent = [after[1] - before[1] for before, after in zip(samples, samples[1:]) if before[0] == after[0]]
+    return sum(spent) / len(spent)
 
 
 def yielded_items(count: int) -> Iterator[dict[str, int]]:

@@ -94,7 +94,7 @@ def related(error: BaseException, depth: int, brief: bool, **fields: object) -> 
     With brief, it keeps only what no_retry needs: the types of the members.
     """
     if depth and not brief and error.__cause__ is not None:
-        fields["cause"] = nested(error.__cause__, depth - 1, brief)
+        fields["cause"] = remote_cause(error) or nested(error.__cause__, depth - 1, brief)
     if depth:
         members, seen = [], set()
         for member in members_of(error):
@@ -104,6 +104,11 @@ def related(error: BaseException, depth: int, brief: bool, **fields: object) -> 
             seen.add(types)
         fields["members"] = members
     return {name: value for name, value in fields.items() if value}
+
+
+def remote_cause(error: BaseException) -> dict | None:
+    """Returns the original cause of another call's error, whose __cause__ only shows the remote traceback."""
+    return vars(error).get("_failure", {}).get("cause") if type(error.__cause__).__name__ == "RemoteTraceback" else None
 
 
 def nested(error: BaseException, depth: int, brief: bool) -> dict:

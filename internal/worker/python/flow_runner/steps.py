@@ -9,6 +9,7 @@ from contextvars import copy_context
 
 import flow_runner
 
+from . import step_threads
 from .bundled._values._files import step_source
 from .bundled._values._rejection import Rejected
 from .inputs import Fetched
@@ -29,8 +30,12 @@ class Step:
     types = None
 
     def __init__(self, attempt: Attempt, closure: Any, release: Callable[[], None]):
-        self.attempt, self.closure, self.release = attempt, closure, release
+        self.attempt, self.closure, self.end = attempt, closure, release
         self.name, self.binary = "step " + attempt.context["step"]["name"], attempt.find().binary
+
+    def release(self) -> None:
+        del self.attempt  # the cycle would keep the call's frame until a garbage collection
+        self.end()
 
     def explain_dict(self, _: AttributeError) -> None:
         """Does nothing, because a closure has no arguments."""
@@ -53,7 +58,7 @@ class Step:
         value = self.hooked(self.closure.function)()
         return self.attempt.runner.state.wait(settled(value)) if inspect.isawaitable(value) else checked(value)
 
-    async def run_shared(self, appender: Callable[[], Any]) -> Any:
+    async def run_shared(self, appender: Callable[[], Any], is_interrupted: Callable[[], bool]) -> Any:
         """Runs the closure in a worker with concurrent calls."""
         self.enter(appender)
         function = self.closure.function
@@ -61,7 +66,13 @@ class Step:
         async def body() -> Any:
             return await settled(function() if inspect.iscoroutinefunction(function) else await in_thread(function, appender))
 
-        return await self.hooked(body)()
+        step_threads.track()
+        try:
+            return await self.hooked(body)()
+        finally:
+            if is_interrupted():
+                appender().close()  # the node confirms no more items or checkpoints
+                await step_threads.join()
 
 
 async def settled(value: Any) -> Any:

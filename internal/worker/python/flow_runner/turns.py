@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import inspect
 from functools import partial
+from time import monotonic
 
 from .attempts import arguments
 from .bundled._durable._replay import RUNTIME, VERSION, CheckedExecution, Execution, Program
@@ -16,11 +17,12 @@ from .pipe import CANCELLED, MISS, NOTHING, OK, STALLED, SUSPENDED
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Generator, Iterator
 
     from .attempts import Answer, Attempt
 
 EXECUTION_BYTES = 8 << 10  # an estimate, without the values that it has received
+REPLAY_SLICE = 0.005  # seconds of replay after which a shared worker serves its other calls
 
 
 class Entry:
@@ -85,6 +87,16 @@ atexit.register(EXECUTIONS.clear)  # the interpreter would run `finally` blocks,
 def run_turn(attempt: Attempt, log: Any) -> Answer | None:
     """Runs a turn. For a step, it only rebuilds the closure, and returns None after it has set attempt.step."""
     Muted.log = log
+    slices = turn_slices(attempt)
+    try:
+        while True:
+            next(slices)
+    except StopIteration as end:
+        return end.value
+
+
+def turn_slices(attempt: Attempt) -> Generator[None, None, Answer | None]:
+    """Like run_turn, but yields during a long replay. The caller sets Muted.log before each slice."""
     turn, step = attempt.context["turn"], attempt.context.get("step")
     call = step["parent"].encode() if step else attempt.call
     entry = EXECUTIONS.take(call)
@@ -110,7 +122,7 @@ def run_turn(attempt: Attempt, log: Any) -> Answer | None:
             entry = Entry((CheckedExecution if attempt.runner.hello.get("checked") else Execution)(program_of(attempt), turn["seed"], turn.get("version", 1)))
         execution = entry.execution
         if history:
-            replay(entry, attempt, call)
+            yield from replay(entry, attempt, call)
         if history or not step:
             entry.size += len(attempt.text)
         if execution.number < number - 1:
@@ -136,16 +148,20 @@ def run_turn(attempt: Attempt, log: Any) -> Answer | None:
             entry.discard()
 
 
-def replay(entry: Entry, attempt: Attempt, call: bytes) -> None:
+def replay(entry: Entry, attempt: Attempt, call: bytes) -> Iterator[None]:
     """Replays the turns of the history that an execution lacks. call is the durable call, which is not a step's own."""
     turn, execution = attempt.context["turn"], entry.execution
     attempt.runner.show_call(call)
     try:
-        with Muted():
-            for recorded in turn["history"]:
-                if recorded["number"] == execution.number + 1:
-                    entry.ran = 0
+        pause_at = monotonic() + REPLAY_SLICE
+        for recorded in turn["history"]:
+            if recorded["number"] == execution.number + 1:
+                entry.ran = 0
+                with Muted():
                     execution.replay(recorded, any_deadline=turn.get("upgrade", False) and recorded["number"] == turn["number"] - 1)
+                if monotonic() >= pause_at:
+                    yield
+                    pause_at = monotonic() + REPLAY_SLICE
     finally:
         attempt.runner.show_call(attempt.call)
 

@@ -183,7 +183,7 @@ class Operations(Transaction):
 
     def _wait(self, future: asyncio.Future[Any], seconds: float | None, line: str, wait: dict[str, Any]) -> Generator[Any, None, Json | None]:
         if seconds is not None and seconds <= 0 and "event" in wait and self.version >= 2:
-            timer: Handle | None = self.loop.call_after_inputs(resolve, future)
+            timer: Handle | None = self.loop.call_after_inputs(resolve, future, deadline=wait.get("until", 0))
         else:
             timer = None if seconds is None else self.loop.call_later(seconds, resolve, future)
         if timer is not None:

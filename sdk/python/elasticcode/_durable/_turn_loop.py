@@ -193,10 +193,10 @@ class TurnLoop(_Loop):
         """Schedules the timer that next_timer() has returned."""
         self._ready.append(heappop(self._timers)[2])
 
-    def call_after_inputs(self, callback: Callable[..., object], *args: Any) -> Handle:
-        """Sets a timer that is due now. Unlike the callback of call_later(0), it runs after the turn's inputs."""
+    def call_after_inputs(self, callback: Callable[..., object], *args: Any, deadline: int = 0) -> Handle:
+        """Sets a timer that is due now, or at a past deadline. Unlike call_later(0), it runs after the inputs up to that time."""
         handle = Handle(callback, args, None)
-        handle.deadline = self.now
+        handle.deadline = deadline or self.now
         heappush(self._timers, (handle.deadline, self.next_hash(), handle))
         return handle
 

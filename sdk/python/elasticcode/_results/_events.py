@@ -91,6 +91,8 @@ def receive(execution: Execution, event: Event[Any, Any], timeout: float | None,
     typed, began = event._answer, execution.loop.now
     while True:
         left = None if timeout is None else max(timeout - (execution.loop.now - began) / 1e6, 0)
+        if timeout and not left:  # a busy worker must not accept an answer that arrived too late
+            details = {**details, "until": began + round(timeout * 1e6)}
         received = yield from execution.event(event.name, left, line, **details)
         if received is None or "error" in received:
             return received

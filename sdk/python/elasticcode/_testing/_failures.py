@@ -38,7 +38,8 @@ def _describe(error: BaseException, depth: int = 4) -> dict[str, Any]:
     with contextlib.suppress(TypeError, ValueError):
         failure["args"] = json.dumps(error.args, allow_nan=False)
     if depth and error.__cause__ is not None:
-        failure["cause"] = _describe(error.__cause__, depth - 1)
+        remote = vars(error).get("_failure", {}).get("cause") if type(error.__cause__).__name__ == "RemoteTraceback" else None
+        failure["cause"] = remote or _describe(error.__cause__, depth - 1)
     if depth and "BaseExceptionGroup" in (failure["type"], *failure["bases"]):
         failure["members"] = [_describe(member, depth - 1) for member in getattr(error, "exceptions", ())]
     return failure
