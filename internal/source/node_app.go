@@ -73,21 +73,21 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 	if err != nil {
 		return err
 	}
-	manifest := &messages.Manifest{}
+	manifest, reports := &messages.Manifest{}, map[string]nodeReport{}
 	for _, name := range slices.Sorted(maps.Keys(e.Programs)) {
 		m := module{name: name, file: e.Programs[name], table: c.module.table, pure: map[string]bool{}}
 		text, err := os.ReadFile(filepath.Join(c.dir, filepath.FromSlash(m.file)))
 		if err != nil {
 			return messages.Errorf(messages.Unavailable, "read module", name, "%v", err)
 		}
-		functions, reason, err := parsedFunctions(m, func() ([]byte, error) { return l.read(ctx, text, m.file, "tagged") })
+		functions, report, reason, err := l.readModule(ctx, m, text, "tagged")
 		if err != nil {
 			return err
 		}
 		if reason != "" {
 			return messages.Errorf(messages.Invalid, "read module", m.file, "%s", reason)
 		}
-		m.language = messages.NodeJS
+		m.language, reports[name] = messages.NodeJS, report
 		if functions, err = l.overrideInApp(ctx, m, functions, p.GetOverrides()); err != nil {
 			return err
 		}
@@ -107,6 +107,9 @@ func (l nodejs) readApp(ctx context.Context, p *messages.Processor, c checkout, 
 			f.Source, f.Settings = "", nil
 			manifest.Functions, manifest.Sockets = append(manifest.Functions, f), append(manifest.Sockets, socket)
 		}
+	}
+	if err := checkAppDeclarations(c.module.table, reports, manifest.Sockets, e); err != nil {
+		return err
 	}
 	if err := checkOverridden(manifest.Functions, p.GetOverrides()); err != nil {
 		return err

@@ -93,7 +93,10 @@ func (l nodejs) functions(ctx context.Context, p *messages.Processor, m module, 
 	if err := l.checkVersion(m); err != nil {
 		return nil, err
 	}
-	functions, reason, err := parsedFunctions(m, func() ([]byte, error) { return l.read(ctx, text, m.file) })
+	functions, report, reason, err := l.readModule(ctx, m, text, "exported")
+	if err == nil {
+		_, err = refuseOrWarn(m, report.IgnoredTags) // prepare reports the warnings
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +105,7 @@ func (l nodejs) functions(ctx context.Context, p *messages.Processor, m module, 
 		return nil, err
 	}
 	return override(m, functions, p.GetOverrides(), by, func(text []byte) ([]*messages.Function, string, error) {
-		return parsedFunctions(m, func() ([]byte, error) { return l.read(ctx, text, m.file, "defined") })
+		return parsedFunctions(m, func() ([]byte, error) { return l.read(ctx, text, m.file, "defined", fmt.Sprint(m.table.GetEdition())) })
 	})
 }
 
@@ -133,7 +136,9 @@ func (l nodejs) prepare(ctx context.Context, p *messages.Processor, c checkout, 
 		return messages.Errorf(messages.Unavailable, "read module", c.module.name, "%v", err)
 	}
 	if p.GetApp() == "" {
-		e.Functions, err = l.functions(ctx, p, c.module, c.commit, text)
+		if err = l.noteIgnoredTags(ctx, c.module, text, e); err == nil {
+			e.Functions, err = l.functions(ctx, p, c.module, c.commit, text)
+		}
 	} else if err = l.checkVersion(c.module); err == nil {
 		err = l.readApp(ctx, p, c, e)
 	}

@@ -2,7 +2,7 @@
 // Reads a module's source from standard input and writes its exported functions as JSON, like
 // flow_runner/parser.py. The source is parsed, never run. The first argument is the file name. With
 // the second argument `defined`, unexported functions are included too, for overrides. With
-// `tagged`, only those with a tag are, for apps.
+// `tagged`, only those with a tag are, for apps. The third argument is the project's edition.
 // The input starts with the parser's source and a NUL, since the parser is too large for an argument.
 
 /**
@@ -15,6 +15,7 @@
 const [POSITIONAL_OR_KEYWORD, VAR_POSITIONAL, KEYWORD_ONLY] = [1, 2, 3]; // as in flow.v1.ArgumentKind
 
 const file = process.argv[1] ?? '';
+const edition = Number(process.argv[3] ?? 0);
 const input = require('node:fs').readFileSync(0, 'utf8');
 const text = input.slice(input.indexOf('\0') + 1).replace(/^\uFEFF/, '');
 /** https://babeljs.io/docs/babel-parser @type {any} */
@@ -239,11 +240,24 @@ function mistypedParameter(name, f, doc) {
   return '';
 }
 
-/** Returns the comment directly before a statement. @param {Node} node @param {Node[]} comments */
-function commentOf(node, comments) {
-  const last = comments.findLast((c) => c.end <= node.start);
-  if (!last || text.slice(last.end, node.start).trim()) return '';
-  return (last.type.endsWith('Block') ? last.value.replace(/^\s*\*+ ?/gm, '') : last.value).trim();
+const textOf = (/** @type {Node} */ comment) => (comment.type.endsWith('Block') ? comment.value.replace(/^\s*\*+ ?/gm, '') : comment.value).trim();
+
+/** The comments that describe a function, class or method, with the tags that apply to it. @type {Map<Node, string[]>} */
+const attached = new Map();
+
+/**
+ * Returns the comment directly before a statement. From edition 3 on, it includes the comments above that one, up to an empty line.
+ * @param {Node} node @param {Node[]} comments @param {string[]} tags those that apply to the statement
+ */
+function commentOf(node, comments, tags) {
+  const last = comments.findLastIndex((c) => c.end <= node.start);
+  if (last < 0 || text.slice(comments[last].end, node.start).trim()) return '';
+  const startsLine = (/** @type {Node} */ c) => !text.slice(c.start - c.loc.start.column, c.start).trim();
+  let first = last;
+  while (edition >= 3 && first > 0 && startsLine(comments[first - 1]) && /^[^\S\n]*\n?[^\S\n]*$/.test(text.slice(comments[first - 1].end, comments[first].start))) first--;
+  const own = comments.slice(first, last + 1);
+  for (const comment of own) attached.set(comment, [...(attached.get(comment) ?? []), ...tags]);
+  return own.map(textOf).filter((part) => edition < 3 || !/^(eslint-|prettier-ignore|biome-ignore|@ts-)/.test(part)).join('\n');
 }
 
 const SETTING = /([A-Za-z_]\w*)=(?:"([^"\n]*)"|'([^'\n]*)'|(\S*))/g;
@@ -261,6 +275,56 @@ function readComment(comment) {
     has: (/** @type {string} */ name) => tags.some((tag) => tag[1] === name),
     settings: settings.map(([, name, double, single, bare]) => ({ name: name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`), value: double ?? single ?? bare })),
   };
+}
+
+/** Where each tag applies. @type {Record<string, string>} */
+const PLACES = {
+  task: "an exported function or an actor's public method",
+  durable: "an exported function or an actor's public method",
+  actor: 'an exported class',
+  readonly: "an actor's public method",
+  webhook: 'an exported function',
+};
+
+/** Reports whether two words differ by at most one added, removed, replaced or swapped letter. @param {string} a @param {string} b */
+function isNear(a, b) {
+  let same = 0;
+  while (same < a.length && a[same] === b[same]) same++;
+  const [x, y] = [a.slice(same), b.slice(same)];
+  return x.slice(1) === y.slice(1) || x.slice(1) === y || x === y.slice(1) || x[1] + x[0] + x.slice(2) === y;
+}
+
+/** Describes the tags of a comment that have no effect. It needs the complete map `attached`. @param {Node} comment @returns {Generator<string>} */
+function* ignoredTags(comment) {
+  const [body, applicable] = [textOf(comment), attached.get(comment)];
+  const isDoc = comment.type.endsWith('Block') && comment.value.startsWith('*');
+  for (const { 0: written, 1: word, index } of body.matchAll(/(?<!\S)@([A-Za-z]+)(?![\w/-])\S*/g)) {
+    const tag = Object.keys(PLACES).find((name) => isNear(word.toLowerCase(), name));
+    const isProse = !(isDoc ? /(^|[.\n]|@\w+|=\S+)\s*$/ : /(^|\n)\s*$/).test(body.slice(0, index));
+    if (!tag || isProse || (tag === 'readonly' && !applicable)) continue; // JSDoc has its own @readonly
+    const at = `line ${comment.loc.start.line}: ${written}`;
+    if (written !== `@${tag}`) {
+      if (applicable) yield `${at} is not a tag; write @${tag}, followed by any settings as name=value`;
+    } else if (!applicable?.includes(tag)) yield `${at} has no effect here; move it to the comment directly above ${PLACES[tag]}`;
+    else if (/^[ \t]+[a-z]\w*(:| +=)/.test(body.slice(index).replace(TAG, ''))) yield `${at} has a setting that cannot be read; write name=value, without spaces`;
+  }
+}
+
+/** The bindings that relative imports create. A namespace has no name. @type {Map<string, {from: string, name?: string}>} */
+const imports = new Map();
+/** The durable functions' direct calls of imported functions. @type {{caller: string, callee: string, from: string, line: number}[]} */
+const importedCalls = [];
+
+/** @param {Node[]} body */
+function findImports(body) {
+  const add = (/** @type {Node} */ local, /** @type {unknown} */ from, /** @type {Node} */ key) => {
+    if (local?.name && typeof from === 'string' && from.startsWith('.')) imports.set(local.name, { from, name: key && nameOf(key) });
+  };
+  for (const node of body) {
+    if (node.type === 'ImportDeclaration') for (const { local, imported } of node.specifiers) add(local, node.source.value, imported);
+    for (const { id, init } of node.declarations ?? [])
+      if (init?.callee?.name === 'require') for (const { key, value } of id.properties ?? [{ value: id }]) add(value, init.arguments[0]?.value, key);
+  }
 }
 
 /** Yields a syntax node and all nodes below it. @param {Node} root @returns {Generator<Node>} */
@@ -286,6 +350,9 @@ function checkDurable(name, f, tasks) {
     const called = type === 'CallExpression' && (callee.name ?? (callee.object?.name === 'exports' && nameOf(callee.property)));
     if (tasks.has(called) && !local.has(called))
       throw mistake(callee, `${name} is durable, and calls ${called} directly, so every replay would run it again; write await call("PROCESSOR.${called}", …), or stop exporting it if it has no side effects`);
+    const binding = type === 'CallExpression' && (callee.object ?? callee).name;
+    const imported = local.has(binding) ? undefined : imports.get(binding);
+    if (imported) importedCalls.push({ caller: name, callee: imported.name ?? nameOf(callee.property ?? callee), from: imported.from, line: callee.loc.start.line });
   }
 }
 
@@ -311,8 +378,9 @@ function checkActor(actor, members) {
  * @param {string} actor @param {{at: Node, value: Node}} definition @param {Definitions} defined @param {Node[]} comments @param {Set<string>} tasks
  */
 function* methods(actor, { at, value }, defined, comments, tasks) {
-  const { has, settings: shared } = readComment(commentOf(at, comments));
+  const { has, settings: shared } = readComment(commentOf(at, comments, ['actor']));
   if (!has('actor')) return;
+  commentOf(at, comments, ['task']); // its settings apply to all methods
   if (shared.some(({ name }) => name === 'name')) throw mistake(at, 'the name of an actor cannot be set, because it comes from the export; to keep its state after a rename, write export { NewName as OldName }');
   const members = [...membersOf(value, defined)];
   checkActor(actor, members);
@@ -322,7 +390,7 @@ function* methods(actor, { at, value }, defined, comments, tasks) {
     const [name, f] = [`${actor}.${member.key.name}`, member.value];
     if (member.type === 'PropertyDefinition') throw mistake(member, `${name} is a property; write it as a method, or start its name with _`);
     if (member.kind !== 'method') continue;
-    const { doc, has, settings } = readComment(commentOf(member, comments));
+    const { doc, has, settings } = readComment(commentOf(member, comments, ['task', 'durable', 'readonly']));
     if (has('webhook')) throw mistake(member, `${name} is a method of an actor, so it cannot be a webhook; write a plain function that calls it`);
     if (f.generator) throw mistake(member, `${name} is a method of an actor, so it cannot be a generator`);
     if (has('durable') && has('readonly')) throw mistake(member, `${name} cannot be both @readonly and @durable`);
@@ -357,10 +425,11 @@ function withPurity(f) {
   return { ...f, settings: f.settings.filter(({ name }) => name !== 'pure'), ...(value === 'true' && { pure: true }) };
 }
 
-function functions() {
+function readModule() {
   const { program, comments } = parse();
   const defined = definitions(program.body);
   findOwnTypes(program.body);
+  findImports(program.body);
   const forOverrides = process.argv[2] === 'defined';
   /** @type {[string, Node, Node][]} */
   const listed = forOverrides ? [...defined].map(([name, { at, value }]) => [name, value, at]) : [...exported(program.body, defined)];
@@ -373,18 +442,19 @@ function functions() {
     const f = functionOf(value, defined);
     if (!f) continue;
     // With exports.f = f, the comment can be above either statement.
-    const { doc, has, settings } = readComment(commentOf(at, comments) || commentOf(defined.get(value.name)?.at ?? at, comments));
+    const above = (/** @type {Node} */ statement) => commentOf(statement, comments, ['task', 'durable', 'webhook']);
+    const { doc, has, settings } = readComment(above(at) || above(defined.get(value.name)?.at ?? at));
     if (process.argv[2] === 'tagged' && !has('task') && !has('durable') && !has('webhook')) continue;
     if (has('durable')) checkDurable(name, f, tasks);
     const kind = has('durable') ? 'durable' : f.generator ? 'generator' : 'plain';
     found.set(name, { name, kind, doc, source: text.slice(at.start, at.end), settings, parameters: parameters(f, doc), mistyped: mistypedParameter(name, f, doc), ...(has('webhook') && webhookOf(name, at, settings)) });
   }
-  return [...found.values()].map(withPurity);
+  return { functions: [...found.values()].map(withPurity), ignored_tags: comments.flatMap((comment) => [...ignoredTags(comment)]), imported_calls: importedCalls };
 }
 
 let answer;
 try {
-  answer = { functions: functions() };
+  answer = readModule();
 } catch (thrown) {
   const error = /** @type {any} */ (thrown);
   answer = { error: `${error.loc ? `line ${error.loc.line}: ` : ''}${error.message}` };

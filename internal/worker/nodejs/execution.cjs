@@ -7,6 +7,7 @@ const { createHash } = require('node:crypto');
 const { Cancelled, Refused, remoteError } = require('elasticcode/lib/errors.cjs');
 const { BLOB_PATH, STORED_URL } = require('elasticcode/lib/tags.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
+const { bounded } = require('./failures.cjs');
 const { Site, Wait } = require('./pending.cjs');
 const { Replies } = require('./replies.cjs');
 const { Shields } = require('./shields.cjs');
@@ -17,12 +18,15 @@ const { Transaction } = require('./transaction.cjs');
  * @typedef {import('./transaction.cjs').Request} Request
  * @typedef {{kind: string, number: number, time?: number, request?: number, state?: string, value?: unknown, error?: import('elasticcode/lib/errors.cjs').Failure, event?: string, order?: number, reason?: string, ask?: string}} Input
  * @typedef {InstanceType<typeof Wait>} AnyWait
+ * @typedef {(value: any) => unknown} Convert
  * @typedef {(enter: (code: () => unknown) => unknown) => unknown} Closure passes a step's code to enter, in the asynchronous context of its step()
  */
 
 // The limits on the items of one turn.
 const MAX_ITEMS = 4096;
 const MAX_ITEM_BYTES = 256 << 10;
+
+const MAX_REJECTION = 4096; // bytes of the reason why an answer is skipped
 
 /** Orders strings by code point. JavaScript compares UTF-16 units, which differs above U+D7FF. @param {string} a @param {string} b */
 const byCodePoint = (a, b) => (/[\uD800-\uFFFF]/.test(a + b) ? Buffer.compare(Buffer.from(a), Buffer.from(b)) : a < b ? -1 : 1);
@@ -51,12 +55,23 @@ class Child extends Wait {
   interruption = null;
   /** The child that this request answers. @type {Child | undefined} */
   receiver;
+  /** Restores a step's result from its JSON. @type {Convert | undefined} */
+  returns;
 
   /** @param {Request} request @param {Child | null} cancels */
   constructor(request, cancels) {
     super();
     this.request = request;
     this.cancels = cancels;
+  }
+
+  /** Returns the outcome for a result. @param {unknown} value @returns {{value?: unknown, error?: any}} */
+  restore(value) {
+    try {
+      return { value: this.returns ? this.returns(value) : value };
+    } catch (error) {
+      return { error };
+    }
   }
 }
 
@@ -89,7 +104,7 @@ class Execution extends Transaction {
   itemBytes = 0;
   /** @type {Child[]} */
   failed = [];
-  /** The open sleeps and waits for events, oldest first. @type {Map<AnyWait, {timer?: import('./timers.cjs').Timer, event?: string, since: number, question?: string, replies?: boolean}>} */
+  /** The open sleeps and waits for events, oldest first. @type {Map<AnyWait, {timer?: import('./timers.cjs').Timer, event?: string, since: number, question?: string, replies?: boolean, parse?: Convert}>} */
   waits = new Map();
   /** The open waits for events that began in this turn. @type {Set<AnyWait>} */
   newWaits = new Set();
@@ -131,11 +146,12 @@ class Execution extends Transaction {
     return child.pending(() => this.cancel(child));
   }
 
-  /** @param {string} name @param {() => unknown} code @param {object | undefined} policy */
-  step(name, code, policy) {
+  /** @param {string} name @param {() => unknown} code @param {object | undefined} policy @param {Convert} [returns] */
+  step(name, code, policy, returns) {
     this.checkChange();
     this.requireVersion2('step');
     const child = this.add(new Child({ kind: 'step', target: name, policy, args: '' }, null), `step\n${name}`);
+    child.returns = returns && AsyncResource.bind(returns);
     if (this.running) this.steps.set(child, AsyncResource.bind((/** @type {Parameters<Closure>[0]} */ enter) => enter(code)));
     return child.pending(() => this.cancel(child));
   }
@@ -191,10 +207,10 @@ class Execution extends Transaction {
     return this.wait(undefined, duration, () => ({}));
   }
 
-  /** @param {string} name @param {number} [timeout] @param {string} [question] JSON @param {(value: any) => unknown} [reply] */
-  event(name, timeout, question, reply) {
+  /** @param {string} name @param {number} [timeout] @param {string} [question] JSON @param {(value: any) => unknown} [reply] @param {Convert} [parse] */
+  event(name, timeout, question, reply, parse) {
     const expired = () => ({ error: remoteError({ type: 'timeout', message: `no answer to ${name} within ${(timeout ?? 0) / 1000} s` }) });
-    const received = this.wait(name, timeout, expired, { question, replies: reply && true });
+    const received = this.wait(name, timeout, expired, { question, replies: reply && true, parse: parse && AsyncResource.bind(parse) });
     if (!reply) return this.shields.markEvent(received);
     const handled = received.then((input) => this.replies.handle(input, reply, (error) => this.cancelled && error instanceof Cancelled));
     handled.catch(() => {}); // like every wait, it is not an unhandled rejection
@@ -206,6 +222,19 @@ class Execution extends Transaction {
     return new Set([...this.waits.values()].flatMap(({ event }) => event ?? []));
   }
 
+  /** Returns an answer with its parsed value. If it does not fit, it is logged and skipped. @param {Input} input @param {Convert} [parse] */
+  parsed(input, parse) {
+    if (!parse || input.error) return input;
+    try {
+      return { ...input, value: parse(input.value ?? null) };
+    } catch (error) {
+      const message = String(bounded(`the answer to ${input.event} does not fit the event: ${error instanceof Error ? error.message : error}`, MAX_REJECTION));
+      console.warn(`skipped an answer: ${message}`);
+      if (input.ask) this.replies.reject(input.ask, message);
+      return undefined;
+    }
+  }
+
   /** Returns the outcome of a wait that consumes an answer. A wait with a handler gets the whole input. @param {Input} input @param {boolean} [hasHandler] */
   consume(input, hasHandler = false) {
     const { ask, error, value = null } = input;
@@ -213,10 +242,12 @@ class Execution extends Transaction {
     return error ? { error: remoteError(error) } : { value: hasHandler ? input : value };
   }
 
-  /** @param {string | undefined} event @param {number | undefined} duration @param {() => {error?: Error}} expired @param {{question?: string, replies?: boolean}} [details] */
+  /** @param {string | undefined} event @param {number | undefined} duration @param {() => {error?: Error}} expired @param {{question?: string, replies?: boolean, parse?: Convert}} [details] */
   wait(event, duration, expired, details = {}) {
     const wait = new Wait();
-    const early = event && this.running ? this.unread.get(event)?.shift() : undefined;
+    const unread = event && this.running ? this.unread.get(event) : undefined;
+    let early;
+    while (!early && unread?.length) early = this.parsed(/** @type {Input} */ (unread.shift()), details.parse);
     if (early) wait.settle(this.consume(early, details.replies));
     else if (duration !== undefined && duration <= 0 && !(event && this.version >= 2)) wait.settle(expired());
     else if (this.running) {
@@ -293,7 +324,11 @@ class Execution extends Transaction {
     if (input.kind === 'outcome') return this.complete(input);
     if (input.kind === 'cancel' && this.running && !this.shields.end) return this.interrupt(cancellation(input.reason));
     const name = input.kind === 'event' ? (input.event ?? '') : null;
-    for (const [wait, { event, replies }] of this.waits) if (event === name) return this.close(wait, this.consume(input, replies));
+    for (const [wait, { event, replies, parse }] of this.waits) {
+      if (event !== name) continue;
+      const answer = this.parsed(input, parse);
+      return answer ? this.close(wait, this.consume(answer, replies)) : void this.newWaits.add(wait); // it needs another answer
+    }
     if (!this.unread.get(name)?.push(input)) this.unread.set(name, [input]);
   }
 
@@ -305,8 +340,8 @@ class Execution extends Transaction {
     this.steps.delete(child);
     if (state === 'FAILED' || state === 'EXPIRED') this.failed.push(child);
     const failure = state === 'CANCELLED' ? { ...error, type: 'cancelled' } : { type: state.toLowerCase(), ...error };
-    child.outcome = state === 'FINISHED' ? { value } : { error: remoteError(failure) };
-    if (child.outcome.error) Object.defineProperty(child.outcome.error, REQUEST, { value: request });
+    child.outcome = state === 'FINISHED' ? child.restore(value) : { error: Object.defineProperty(remoteError(failure), REQUEST, { value: request }) };
+    if (state !== 'FINISHED' && this.version < 3) Reflect.deleteProperty(Object(child.outcome.error), 'code'); // its earlier turns saw none
     if (!this.running) return;
     if (child.interruption) {
       this.stopping.delete(child);

@@ -16,7 +16,7 @@ const MAX_WAITS = 32; // MaxWaits of package messages
 /**
  * @typedef {InstanceType<typeof import('./execution.cjs').Child>} Child
  * @typedef {{kind: string, number: number, target?: string, digest: string, ordinal?: number, line?: string}} RecordedRequest
- * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, attempt?: number, requests?: RecordedRequest[]}} Turn
+ * @typedef {{number: number, time: number, inputs?: import('./execution.cjs').Input[], should_continue?: boolean, unread_answers?: boolean, next_answer?: number, deadline?: number, more?: boolean, last?: boolean, attempt?: number, requests?: RecordedRequest[]}} Turn
  * @typedef {{state: 'suspended' | 'continued' | 'finished' | 'failed' | 'cancelled', members: string[], value?: unknown}} Ending value is the result or the error
  */
 
@@ -70,6 +70,8 @@ class Coroutine {
   ran = 0; // the attempt that ran the last turn, which may not have committed; 0 if that turn was replayed
   partial = 0; // the attempt of a turn that is still replaying
   lastRequest = 0;
+  /** The requests of the last new turn. @type {Child[]} */
+  taken = [];
   /** Received, but not delivered yet. @type {import('./execution.cjs').Input[]} */
   inputs = [];
   postponed = false; // the last turn ended before an input that an older answer may precede
@@ -105,8 +107,17 @@ class Coroutine {
     return { state: 'suspended', members };
   }
 
-  /** Runs a recorded turn, and throws a Stall unless the function decides as it did then. @param {Turn} turn @param {boolean} anyDeadline */
-  async replay(turn, anyDeadline) {
+  /** Returns what a journal would record of the last new turn's decisions. */
+  decisions() {
+    const requests = this.taken.map((child) => {
+      const { request, number, digest, ordinal, cancels } = child;
+      return { ...request, kind: cancels ? 'cancel' : (request.kind ?? 'call'), number, digest, ordinal, line: lineOf(child) };
+    });
+    return { requests, deadline: this.deadline(), more: this.execution.unsent.size > 0, last: Boolean(this.end) };
+  }
+
+  /** Runs a recorded turn, and throws a Stall unless the function decides as it did then. @param {Turn} turn */
+  async replay(turn) {
     const { unsent, timers, steps } = this.execution;
     this.execution.replaying = true;
     this.ran = 0;
@@ -119,9 +130,9 @@ class Coroutine {
       else missing ??= recorded;
     }
     if (missing || (unsent.size && !turn.more)) throw this.otherRequests(missing);
-    if (this.end && !steps.size && !turn.more) throw this.mismatch('', 'the function ended during replay, but the original run was still waiting at this point');
+    if (this.end && !steps.size && !turn.more && !turn.last) throw this.mismatch('', 'the function ended during replay, but the original run was still waiting at this point');
     const { deadline = 0 } = turn;
-    if (deadline === this.deadline() || deadline < 0 || anyDeadline) return;
+    if (deadline === this.deadline() || deadline < 0) return;
     const [now, then] = [this.deadline(), deadline].map((time) => (time ? `${(time - turn.time) / 1e6} s` : 'none'));
     throw this.mismatch(String(timers.next()?.site ?? ''), `a sleep or timeout changed when the function was resumed: the time left is ${now}, but was ${then} in the original run`);
   }
@@ -229,11 +240,13 @@ class Coroutine {
   take() {
     const taken = [];
     let size = 0;
+    this.taken = [];
     for (const [identity, child] of this.execution.unsent) {
       const { request, digest, ordinal, cancels } = child;
       size += sizeOf(request);
       if (taken.length === MAX_REQUESTS || (taken.length && size > MAX_TURN_BYTES)) break;
       this.sent(identity, child, this.lastRequest + 1);
+      this.taken.push(child);
       const role = cancels ? { kind: 'cancel', of: cancels.number } : { of: child.receiver?.number, awaited: !this.end && child.waiters.length > 0 };
       taken.push(requestJSON(request, { ...role, number: child.number, digest, ordinal, line: lineOf(child) }));
     }

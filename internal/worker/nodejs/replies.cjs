@@ -3,7 +3,7 @@
 
 const { encodeInput } = require('elasticcode/lib/request.cjs');
 const worker = require('elasticcode/lib/worker.cjs');
-const { failure } = require('./failures.cjs');
+const { details, failure } = require('./failures.cjs');
 
 const MAX_TRACEBACK = 4096;
 const UNANSWERED = { type: 'unanswered', message: 'the function stopped its handler before it replied' };
@@ -12,7 +12,7 @@ const UNANSWERED = { type: 'unanswered', message: 'the function stopped its hand
 function described(error) {
   const [classes, message, traceback] = failure(error, MAX_TRACEBACK).map(String);
   const [type, ...bases] = classes.split('\n');
-  return { type, bases, message, traceback };
+  return { type, bases, message, traceback, ...details(error) };
 }
 
 class Replies {
@@ -41,6 +41,12 @@ class Replies {
       if (ask) this.add(ask, `"error":${JSON.stringify(isInterruption(error) ? UNANSWERED : described(error))}`);
       throw error;
     }
+  }
+
+  /** Fails an ask whose value does not fit its event. @param {string} ask @param {string} message */
+  reject(ask, message) {
+    this.owed.add(ask);
+    this.add(ask, `"error":${JSON.stringify({ type: 'bad_value', message })}`);
   }
 
   /** @param {string} ask @param {string} outcome */

@@ -17,7 +17,7 @@ const { Live } = require('./live.cjs');
 const { Log, capture } = require('./printing.cjs');
 const { markConsole } = require('./marks.cjs');
 const { Module, NOTHING } = require('./module.cjs');
-const { bounded, failure } = require('./failures.cjs');
+const { bounded, details, failure } = require('./failures.cjs');
 const { Variables } = require('./state.cjs');
 const { Strays } = require('./strays.cjs');
 
@@ -26,7 +26,7 @@ const { Strays } = require('./strays.cjs');
  * @typedef {import('./pipe.cjs').Answer} Answer
  * @typedef {import('./strays.cjs').Origin} Origin
  * @typedef {Runner} AnyRunner
- * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, root?: string, log_marks?: boolean, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
+ * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, root?: string, log_marks?: boolean, checked?: boolean, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
  */
 
 /** Thrown by process.exit in a function, to end only the call. */
@@ -309,7 +309,8 @@ class Runner {
     if (this.ending) return this.answer(pipe.INTERRUPTED, '', texts);
     if (error instanceof Exit && error.code === 0) return this.result(undefined, routed);
     if (error instanceof BadResult) return this.answer(pipe.BAD_RESULT, '', [Buffer.from(error.type), bounded(`${this.name}: ${error.message}`, 4096)]);
-    return this.answer(pipe.EXCEPTION, error instanceof elasticcode.Retry ? String(Math.round(error.after * 1000)) : '', texts);
+    const retryAfter = error instanceof elasticcode.Retry ? Math.round(error.after * 1000) : '';
+    return this.answer(pipe.EXCEPTION, `${retryAfter}\n\n${JSON.stringify(details(error))}`, texts); // the second line has the arguments of a Python exception
   }
 
   /** Handles an error that nothing caught. @param {Error} error @param {string} kind */
