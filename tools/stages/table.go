@@ -50,6 +50,8 @@ var stages = []stage{
 		script: goTest + ` -p 1 -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim/chaos/{demo,failover}`},
 	{name: "conformance", suite: check, about: "the guarantees of every way to send a call", after: []string{"binaries", "basic-env"},
 		script: `python3 sdk/python/tests/conformance/test_conformance.py -v`},
+	{name: "languages", suite: check, about: "the same functions in every language", after: []string{"binaries", "python-env"},
+		each: `echo Cached Replayed Shared`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
 	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
 		each: matching(pythonModules, slowPython), script: unittest("python3")},
 	{name: "data", suite: check, about: "arrays and tables", after: []string{"binaries", "python-env"},
@@ -82,8 +84,8 @@ var stages = []stage{
 		for name in prices shop support; do
 			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$ROOT/bin/mypy/$1" .)
 		done`},
-	{name: "lint-ui", suite: check, about: "the types of the web UI and the Node.js runtime", after: []string{"npm"},
-		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs`},
+	{name: "lint-ui", suite: check, about: "the types of the web UI, the Node.js runtime and the npm package", after: []string{"npm"},
+		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs; npx tsc -p ../sdk/typescript/tests/types`},
 
 	{name: "root-unit", suite: testRoot, about: "isolated workers, cgroups and firewalls", after: []string{"binaries"},
 		each: `echo ./internal/worker ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},

@@ -1,6 +1,6 @@
 // The functions of step_functions.py, for Node.js.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { appendFileSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { call, continueAsNew, event, file, step, thisCall, workflow } from "elasticcode";
 
@@ -130,19 +130,12 @@ export async function retried(folder) {
 
 /** @durable */
 export async function abandons(folder) {
-  const running = step("forever", () => {
+  step("forever", () => {
     const { emit, signal } = thisCall();
     emit("started");
     return pause(3_600_000, null, { signal }).finally(() => trace(folder, "stopped"));
   });
-  try {
-    await event("leave");
-  } catch (error) {
-    running.cancel();
-    await running.catch(() => {});
-    await step("compensate", () => renameSync(`${folder}/stopped`, `${folder}/compensated`));
-    throw error;
-  }
+  await event("leave");
 }
 
 /** @durable */

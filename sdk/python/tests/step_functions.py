@@ -5,7 +5,7 @@ import contextvars
 import os
 import time
 
-from elasticcode import Cancelled, File, RemoteError, Socket, actor, continue_as_new, durable, event, step, this_call
+from elasticcode import File, RemoteError, Socket, actor, continue_as_new, durable, event, step, this_call
 
 _language = contextvars.ContextVar("language", default="")
 
@@ -161,14 +161,8 @@ async def abandons(folder):
         finally:
             _trace(folder, "stopped")
 
-    running = asyncio.create_task(step("forever", forever))
-    try:
-        await event("leave")
-    except (asyncio.CancelledError, Cancelled):
-        running.cancel()
-        await asyncio.wait([running])
-        await step("compensate", lambda: os.rename(os.path.join(folder, "stopped"), os.path.join(folder, "compensated")))
-        raise
+    asyncio.create_task(step("forever", forever))
+    await event("leave")
 
 
 @durable

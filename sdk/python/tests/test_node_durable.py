@@ -22,7 +22,7 @@ BIN = Path(os.environ.get("FLOW_BIN", ROOT / "bin"))
 
 JOBS = """
 import os, time
-from elasticcode import Socket, continue_as_new, durable, event, this_call
+from elasticcode import Socket, durable, this_call
 
 def echo(value):
     return value
@@ -43,11 +43,6 @@ async def clock(path):
 @durable
 async def fragile(path):
     return [await Socket(echo).submit(str(this_call().uuid())), await Socket(needs).submit(path)]
-
-@durable
-async def collect(values):
-    value = await event("value")
-    return values if value is None else continue_as_new([*values, value])
 
 def crashing(path):
     for n in range(this_call().last_checkpoint or 0, 1000):
@@ -124,12 +119,6 @@ class OnANode(Shop, unittest.TestCase):
             (cls.folder / name / f"{name}.py").write_text(JOBS)
         cls.node.spawn("jobs", directory=cls.folder / "jobs")
 
-    def test_a_replay_that_differs_stalls(self):
-        result = Socket("jobs.clock").submit(str(self.folder / "clock"))
-        self.assertIn("turn 1, jobs.py:18: jobs.echo has other arguments than recorded", until(lambda: result.stalled))
-        result.cancel(force=True)
-        self.assertRaises(Cancelled, result.get)
-
     def test_dev_stalls_in_the_first_turn(self):
         environment = {**self.node._environment, "FLOW_API": self.node.address, "HOME": str(self.folder), "XDG_DATA_HOME": str(self.folder), "XDG_CACHE_HOME": str(self.folder)}
         with subprocess.Popen([BIN / "flowcli", "dev", self.folder / "draft"], env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as dev:
@@ -149,12 +138,6 @@ class OnANode(Shop, unittest.TestCase):
         again = failed.rerun().get()
         self.assertEqual(again[1], "there")
         self.assertEqual(failed.rerun(1).get(), again)
-
-    def test_early_answers_survive_new_rounds(self):
-        result = Socket("jobs.collect").options(delay="100ms").submit([])
-        for value in (1, 2, 3, None):
-            result.answer("value", value)
-        self.assertEqual(result.get(), [1, 2, 3])
 
     def test_a_generator_continues_after_a_crash(self):
         self.assertEqual(list(Socket("jobs.crashing").submit(str(self.folder / "crashing"))), list(range(1000)))

@@ -17,7 +17,7 @@ import step_functions  # noqa: E402
 from test_crash_tests import report, search  # noqa: E402
 from test_node_durable import BIN, until  # noqa: E402
 
-from elasticcode import Actor, Cancelled, Refused, RemoteError, Socket, durable, step, testing, this_call  # noqa: E402
+from elasticcode import Actor, Refused, RemoteError, Socket, durable, step, testing, this_call  # noqa: E402
 from elasticcode._testing import _search  # noqa: E402
 
 
@@ -169,13 +169,6 @@ class OnANode(Steps, unittest.TestCase):
         result.answer("leave")
         result.get()
         self.assertEqual((os.listdir(self.folder), self.steps_of(result)), (["stopped"], [("forever", "cancelled")]))
-
-    def test_a_cancelled_function_compensates_after_its_step_has_stopped(self):
-        result = self.socket("abandons").submit(str(self.folder))
-        next(result.items())
-        result.cancel()
-        self.assertRaises(Cancelled, result.get)
-        self.assertEqual(os.listdir(self.folder), ["compensated"])
 
     def test_a_failed_replay_stalls_the_function_and_the_step_waits(self):
         (self.folder / "name").write_text("first")

@@ -1,0 +1,181 @@
+"""Deploys the languages' projects, and runs the actions of a case. README.md describes them."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import time
+import urllib.request
+import uuid
+from collections.abc import Iterator
+from pathlib import Path
+from string import Template
+from typing import Any, Callable, NamedTuple
+
+from elasticcode import RemoteError, Result, Socket, testing
+from elasticcode._values._time import milliseconds
+
+HERE = Path(__file__).resolve().parent
+WAIT = 120  # seconds; it only stops a case that hangs
+
+Action = dict[str, Any]
+
+
+class Language(NamedTuple):
+    options: tuple[str, ...] = ()  # for flowcli spawn
+    shares_workers: bool = False
+
+
+LANGUAGES = {"python": Language(shares_workers=True), "nodejs": Language()}
+
+
+class Project:
+    """A deployed copy of a language's folder."""
+
+    def __init__(self, node: testing.Node, language: str, replays: bool, options: tuple[str, ...]) -> None:
+        self.node, self.language, self.options = node, language, (*LANGUAGES[language].options, *options)
+        self.folder = node.directory / language
+        shutil.copytree(HERE / language, self.folder)
+        self.marker = uuid.uuid4().hex  # a file that only this copy and its checkouts have
+        (self.folder / self.marker).touch()
+        if replays:
+            (self.folder / ".flow-dev").touch()
+        self.deploy("first")
+
+    def deploy(self, release: str) -> None:
+        (self.folder / "release.txt").write_text(release)
+        self.node.spawn(None, f"--name={self.language}", "--concurrency=2", *self.options, directory=self.folder)
+
+    def workers(self) -> Iterator[int]:
+        """Yields the processes that run in the node's checkouts of this copy. The node's own list can lag."""
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            if os.path.exists(f"/proc/{pid}/cwd/{self.marker}"):
+                yield int(pid)
+
+    def read(self, *command: str) -> Any:
+        return json.loads(self.node.flowcli("-o", "json", *command))
+
+
+class Run:
+    """One run of a case. Each action is a method whose name starts with `do_`."""
+
+    def __init__(self, project: Project, other: str) -> None:
+        self.project, name = project, uuid.uuid4().hex
+        self.log = project.node.directory / name
+        self.log.touch()
+        self.variables = {"id": name, "log": str(self.log), "other": other}
+        self.calls: dict[str, Result[Any]] = {}
+
+    def run(self, actions: list[Action | str]) -> None:
+        try:
+            for number, written in enumerate(actions, 1):
+                action = {written: None} if isinstance(written, str) else self.expand(written)
+                try:
+                    getattr(self, "do_" + next(iter(action)))(action)
+                except Exception as error:
+                    raise AssertionError(f"action {number}, {written}: {error}") from error
+        except AssertionError:
+            for call in self.calls.values():  # or they would block the clock in later cases
+                call.cancel(force=True)
+            raise
+
+    def expand(self, value: Any) -> Any:
+        if isinstance(value, dict):
+            return self.expand(value["by_language"][self.project.language]) if "by_language" in value else {name: self.expand(member) for name, member in value.items()}
+        if isinstance(value, list):
+            return [self.expand(member) for member in value]
+        return Template(value).substitute(self.variables) if isinstance(value, str) else value
+
+    def call_of(self, action: Action) -> Result[Any]:
+        return self.calls[action.get("of", "main")]
+
+    def do_call(self, action: Action) -> None:
+        name = action.get("as", "main")
+        self.calls[name] = Socket(f"{self.project.language}.{action['call']}").enqueue(*(action[key] for key in ("actor", "with") if key in action))
+        self.variables[name] = self.calls[name].id
+
+    def do_answer(self, action: Action) -> None:
+        self.call_of(action).answer(action["answer"], action.get("with"))
+
+    def do_ask(self, action: Action) -> None:
+        self.calls[action["as"]] = self.call_of(action).ask(action["ask"], action.get("with"))
+
+    def do_refuse(self, action: Action) -> None:
+        self.call_of(action).refuse(action["refuse"], "no")
+
+    def do_cancel(self, action: Action) -> None:
+        self.call_of(action).cancel()
+
+    def do_pause(self, action: Action) -> None:
+        self.call_of(action).pause()
+
+    def do_resume(self, action: Action) -> None:
+        self.call_of(action).resume()
+
+    def do_advance(self, action: Action) -> None:
+        body = json.dumps({"duration": milliseconds(action["advance"], "advance"), "timeout": 1000 * WAIT}).encode()
+        request = urllib.request.Request(f"{self.project.node.address}/flow.test.Clock/Advance", body, {"Content-Type": "application/json"})
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close()
+
+    def do_kill(self, _: Action) -> None:
+        workers = list(self.project.workers())
+        assert workers, "no worker is running"
+        for pid in workers:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+
+    def do_redeploy(self, action: Action) -> None:
+        self.project.deploy(action["redeploy"])
+
+    def do_result(self, action: Action) -> None:
+        expect(self.call_of(action).get(WAIT), action["result"])
+
+    def do_error(self, action: Action) -> None:
+        error, want = self.call_of(action).exception(WAIT), action["error"]
+        assert isinstance(error, RemoteError), f"the call ended with {error!r}"
+        classes = [short(name) for name in (error.type, *error._failure.get("bases", ()))]
+        got = {
+            "type": classes[0],
+            "is": want["is"] if want.get("is") in classes else classes,
+            "code": error.attributes.get("code"),
+            "cause": error.cause and short(error.cause.type),
+        }
+        expect({name: got[name] for name in want}, want)
+
+    def do_items(self, action: Action) -> None:
+        self.call_of(action).get(WAIT)
+        expect(list(self.call_of(action).items()), action["items"])
+
+    def do_stalled(self, action: Action) -> None:
+        call = self.call_of(action)
+        until(lambda: call.stalled or call.done())
+        assert call.stalled, f"the call is {call.state}"
+        call.cancel(force=True)
+
+    def do_effects(self, action: Action) -> None:
+        until(lambda: self.log.read_text().count("\n") >= len(action["effects"]) or all(call.done() for call in self.calls.values()))
+        expect(self.log.read_text().splitlines(), action["effects"])
+
+    def do_state(self, action: Action) -> None:
+        expect(self.project.read("actor", "show", f"{self.project.language}.{action['of']}", action["actor"])["state"], action["state"])
+
+
+def short(name: str) -> str:
+    """Removes the module from the name of a Python class."""
+    return name.rpartition(".")[2]
+
+
+def expect(got: Any, want: Any) -> None:
+    """Compares JSON, because Python considers 1, 1.0 and True equal."""
+    texts = [json.dumps(value, sort_keys=True, default=repr) for value in (got, want)]
+    assert texts[0] == texts[1], f"got {texts[0]}, want {texts[1]}"
+
+
+def until(holds: Callable[[], object]) -> None:
+    deadline = time.monotonic() + WAIT
+    while not holds():
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.05)

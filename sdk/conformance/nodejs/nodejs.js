@@ -1,0 +1,222 @@
+// The functions of the conformance suite. python/python.py describes them.
+import { appendFileSync, readFileSync, statSync } from "node:fs";
+import { createServer } from "node:net";
+import { basename } from "node:path";
+import { Event, call, connect, continueAsNew, event, shield, sleep, step, thisCall } from "elasticcode";
+
+const RELEASE = readFileSync(new URL("release.txt", import.meta.url), "utf8");
+const AMOUNT = new Event("amount", (value) => {
+  if (!Number.isInteger(value)) throw new TypeError("expected an integer");
+  return value;
+});
+const network = connect();
+
+class PaymentError extends Error {}
+
+class Declined extends PaymentError {
+  code = "no_funds";
+}
+
+const write = (/** @type {string} */ log, /** @type {string} */ line) => appendFileSync(log, `${line}\n`);
+const note = (/** @type {string} */ log, /** @type {string} */ line) => step("note", () => write(log, line));
+
+// Values and errors
+
+/** @param {unknown} value */
+export function echo(value) {
+  return value;
+}
+
+/** @durable @param {{to: string, value: unknown}} request */
+export async function relay(request) {
+  return call(request.to, request.value);
+}
+
+/** @task retries=2 retryDelay=1h noRetry=PaymentError @param {string} log */
+export function decline(log) {
+  write(log, "tried");
+  throw new Declined("declined", { cause: new PaymentError("the bank refused") });
+}
+
+/** @task retries=2 retryDelay=1h @param {string} log */
+export function flaky(log) {
+  write(log, `try ${thisCall().retries}`);
+  throw new Error("busy");
+}
+
+/** @task retries=0 @param {unknown} _ */
+export function fail(_) {
+  throw new Error("broken");
+}
+
+/** @durable @param {{to: string, value: unknown}} request */
+export async function inspect_error(request) {
+  return call(request.to, request.value).catch(({ type, code, cause }) => ({ type: type.split(".").at(-1), code, cause: cause.type.split(".").at(-1) }));
+}
+
+/** @durable @param {boolean} declared */
+export async function due_year(declared) {
+  const due = step("due", () => new Date("2001-02-03"), declared ? { returns: (text) => new Date(text) } : {});
+  return due.then((date) => date.getUTCFullYear(), (error) => error.type);
+}
+
+// Discovery and recovery
+
+/** @durable @param {string} log */
+// A comment can separate a declaration from its function.
+export async function checkout(log) {
+  await note(log, "charged");
+  await event("ship");
+  await note(log, "shipped");
+  return RELEASE;
+}
+
+/** @param {number} limit */
+export function* count_up(limit) {
+  for (let n = 0; n < limit; n++) yield n;
+  return limit;
+}
+
+/** @durable */
+export async function unrepeatable() {
+  await call("nodejs.echo", Math.random());
+  await event("go");
+}
+
+/** @durable @param {number[]} values */
+export async function mutate(values) {
+  values.push(2);
+  values = await call("nodejs.echo", values);
+  values.push(await event("go"));
+  return call("nodejs.echo", values);
+}
+
+// State
+
+/** @actor */
+export class Counter {
+  total = 0;
+
+  /** @task retries=0 @param {number} amount */
+  add(amount) {
+    this.total += amount;
+    if (this.total < 0) throw new Declined("declined");
+    return this.total;
+  }
+
+  /** @readonly */
+  read() {
+    return this.total;
+  }
+
+  reset_later() {
+    thisCall().remind("reset", { after: "1d" });
+  }
+
+  reset() {
+    this.total = 0;
+  }
+
+  /** @durable @param {number} amount */
+  async add_approved(amount) {
+    this.total += amount;
+    await event("approved");
+    return this.total;
+  }
+}
+
+// Events
+
+/** @durable */
+export async function approval() {
+  return event("approved", { timeout: "3d" }).catch((error) => error.type);
+}
+
+/** @durable */
+export async function basket() {
+  const items = [];
+  const collect = async () => {
+    for (;;) items.push(await event("add"));
+  };
+  await Promise.race([collect(), event("close", { timeout: "1d" })]).catch(() => {});
+  return items;
+}
+
+/** @durable @param {string} basketId */
+export async function fill(basketId) {
+  for (const [name, value] of [["add", 1], ["add", 2], ["add", 3], ["close", null], ["add", 4]]) await network.call(basketId).answer(name, value);
+}
+
+/** @durable @param {unknown[]} seen */
+export async function rounds(seen) {
+  const value = await Promise.race([event("left"), event("right")]);
+  return value === null ? seen : continueAsNew([...seen, value]);
+}
+
+/** @durable */
+export async function lost_race() {
+  await Promise.race([event("go"), sleep("1h")]);
+  return event("go");
+}
+
+/** @durable */
+export async function double_amount() {
+  return event(AMOUNT, { timeout: "1d", reply: (amount) => 2 * amount });
+}
+
+// Cancellation
+
+/** @durable @param {{log: string, hours: number}} request */
+export async function reserve(request) {
+  await shield(async () => {
+    await sleep(3600 * request.hours);
+    await note(request.log, `reserved ${request.hours}`);
+  });
+}
+
+/** @durable @param {{log: string, hours: number[]}} request */
+export async function order(request) {
+  const children = request.hours.map((hours) => call("nodejs.reserve", { log: request.log, hours }));
+  try {
+    await Promise.race([Promise.all(children), sleep("30d")]);
+  } catch (error) {
+    await note(request.log, "released");
+    throw error;
+  }
+}
+
+/** @durable */
+export async function remind_twice() {
+  const answer = event("approved");
+  for (let n = 0; n < 2; n++) {
+    const value = await Promise.race([shield(() => answer), sleep("1h")]);
+    if (value) return value;
+  }
+  return "expired";
+}
+
+/** @durable @param {string} log */
+export async function return_early(log) {
+  const answer = event("approved");
+  shield(() => answer);
+  shield(async () => note(log, await answer));
+  return "returned";
+}
+
+/** The lock is the name of an abstract Unix socket. @param {string} log @param {boolean} hold */
+function lock(log, hold) {
+  return new Promise((resolve) => {
+    const server = createServer().on("error", () => resolve("overlaps"));
+    server.listen(`\0${basename(log)}`, () => (hold ? write(log, "holding") : server.close(() => resolve("alone"))));
+  });
+}
+
+/** @durable @param {string} log */
+export async function stubborn(log) {
+  return step("hold", () => lock(log, true)).catch(() => step("compensate", () => lock(log, false)));
+}
+
+/** @durable @param {string} log */
+export async function overdue(log) {
+  return step("hold", () => lock(log, !statSync(log).size), { timeLimit: "500ms", retries: 10, retryDelay: "1ms" });
+}

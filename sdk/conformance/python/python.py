@@ -1,0 +1,282 @@
+"""The functions of the conformance suite. The other languages' projects have the same ones."""
+
+import asyncio
+import fcntl
+import os
+import time
+from datetime import date
+from pathlib import Path
+from typing import Any
+
+from elasticcode import Event, RemoteError, Result, Socket, TimeLimit, actor, continue_as_new, durable, event, readonly, sleep, step, task, this_call
+
+RELEASE = Path(__file__).with_name("release.txt").read_text()
+AMOUNT = Event("amount", int, returns=int)
+
+
+class PaymentError(Exception):
+    pass
+
+
+class Declined(PaymentError):
+    def __init__(self) -> None:
+        super().__init__("declined")
+        self.code = "no_funds"
+
+
+def _write(log: str, line: str) -> None:
+    with open(log, "a") as file:
+        file.write(line + "\n")
+
+
+async def _note(log: str, line: str) -> None:
+    await step("note", lambda: _write(log, line))
+
+
+def _call(function: str, *args: Any) -> Any:
+    return Socket("python." + function).submit(*args)
+
+
+# Values and errors
+
+
+def echo(value: Any) -> Any:
+    return value
+
+
+@durable
+async def relay(request: dict[str, Any]) -> Any:
+    """Returns the outcome of another socket."""
+    return await Socket(request["to"]).submit(request["value"])
+
+
+@task(retries=2, retry_delay="1h", no_retry="PaymentError")
+def decline(log: str) -> None:
+    _write(log, "tried")
+    raise Declined() from PaymentError("the bank refused")
+
+
+@task(retries=2, retry_delay="1h")
+def flaky(log: str) -> None:
+    _write(log, f"try {this_call().retries}")
+    raise Exception("busy")
+
+
+@task(retries=0)
+def fail(_: Any) -> None:
+    raise Exception("broken")
+
+
+@durable
+async def inspect_error(request: dict[str, Any]) -> Any:
+    try:
+        await Socket(request["to"]).submit(request["value"])
+    except RemoteError as error:
+        return {"type": error.type.rpartition(".")[2], "code": error.code, "cause": error.cause.type.rpartition(".")[2]}
+
+
+@durable
+async def due_year(declared: bool) -> Any:
+    """Returns the year of a step's date, or the type of the step's error."""
+    try:
+        return (await step("due", lambda: date(2001, 2, 3), **({"returns": date} if declared else {}))).year
+    except RemoteError as error:
+        return error.type
+
+
+# Discovery and recovery
+
+
+@durable
+# A comment can separate a declaration from its function.
+async def checkout(log: str) -> str:
+    await _note(log, "charged")
+    await event("ship")
+    await _note(log, "shipped")
+    return RELEASE
+
+
+def count_up(limit: int) -> Any:
+    yield from range(limit)
+    return limit
+
+
+@durable
+async def unrepeatable() -> None:
+    await _call("echo", os.urandom(8).hex())
+    await event("go")
+
+
+@durable
+async def mutate(values: list[int]) -> Any:
+    """Changes the values that it receives. A replay must get the original ones."""
+    values.append(2)
+    values = await _call("echo", values)
+    values.append(await event("go"))
+    return await _call("echo", values)
+
+
+# State
+
+
+@actor
+class Counter:
+    def __init__(self) -> None:
+        self.total = 0
+
+    @task(retries=0)
+    def add(self, amount: int) -> int:
+        self.total += amount
+        if self.total < 0:
+            raise Declined()
+        return self.total
+
+    @readonly
+    def read(self) -> int:
+        return self.total
+
+    def reset_later(self) -> None:
+        this_call().remind(self.reset, after="1d")
+
+    def reset(self) -> None:
+        self.total = 0
+
+    @durable
+    async def add_approved(self, amount: int) -> int:
+        self.total += amount
+        await event("approved")
+        return self.total
+
+
+# Events
+
+
+@durable
+async def approval() -> Any:
+    try:
+        return await event("approved", timeout="3d")
+    except RemoteError as error:
+        return error.type
+
+
+@durable
+async def basket() -> list[Any]:
+    """Collects the answers to `add`, until `close`, a cancellation or the end of a day."""
+    items = []
+
+    async def collect() -> None:
+        while True:
+            items.append(await event("add"))
+
+    asyncio.ensure_future(collect())
+    try:
+        await event("close", timeout="1d")
+    except (TimeLimit, asyncio.CancelledError):
+        pass
+    return items
+
+
+@durable
+async def fill(basket_id: str) -> None:
+    """Sends answers in one turn, so that they have the same time."""
+    for name, value in (("add", 1), ("add", 2), ("add", 3), ("close", None), ("add", 4)):
+        Result(basket_id).answer(name, value)
+
+
+@durable
+async def rounds(seen: list[Any]) -> Any:
+    """Takes one answer to `left` or `right` in each round, until it gets null."""
+    done, _ = await asyncio.wait([asyncio.ensure_future(event(name)) for name in ("left", "right")], return_when=asyncio.FIRST_COMPLETED)
+    value = done.pop().result()
+    return seen if value is None else continue_as_new([*seen, value])
+
+
+@durable
+async def lost_race() -> Any:
+    """Waits again for an event whose first wait has lost a race against a timer."""
+    try:
+        await asyncio.wait_for(event("go"), 3600)
+    except asyncio.TimeoutError:
+        return await event("go")
+
+
+@durable
+async def double_amount() -> int:
+    return await event(AMOUNT, timeout="1d", reply=lambda amount: 2 * amount)
+
+
+# Cancellation
+
+
+@durable
+async def reserve(request: dict[str, Any]) -> None:
+    """A reservation that takes some hours, and cannot be interrupted."""
+
+    async def work() -> None:
+        await sleep(3600 * request["hours"])
+        await _note(request["log"], f"reserved {request['hours']}")
+
+    await asyncio.shield(work())
+
+
+@durable
+async def order(request: dict[str, Any]) -> None:
+    """Awaits reservations together with a timeout, and compensates after a cancellation."""
+    children = [_call("reserve", {"log": request["log"], "hours": hours}) for hours in request["hours"]]
+    try:
+        await asyncio.wait_for(asyncio.gather(*children), 30 * 86400)
+    except asyncio.CancelledError:
+        await _note(request["log"], "released")
+        raise
+
+
+@durable
+async def remind_twice() -> Any:
+    answer = asyncio.ensure_future(event("approved"))
+    for _ in range(2):
+        try:
+            return await asyncio.wait_for(asyncio.shield(answer), 3600)
+        except asyncio.TimeoutError:
+            pass
+    return "expired"
+
+
+@durable
+async def return_early(log: str) -> str:
+    """Returns while shielded code waits for an event that is shielded too."""
+    answer = asyncio.ensure_future(event("approved"))
+
+    async def record() -> None:
+        await _note(log, await answer)
+
+    asyncio.shield(answer)
+    asyncio.shield(record())
+    return "returned"
+
+
+def _lock(log: str, hold: bool) -> str:
+    """Reports whether other code holds a lock. With `hold`, it takes the lock until the process exits."""
+    with open(log) as file:
+        try:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return "overlaps"
+        if hold:
+            _write(log, "holding")
+            time.sleep(3600)
+    return "alone"
+
+
+@durable
+async def stubborn(log: str) -> Any:
+    """Runs a step that ignores its cancellation."""
+    try:
+        await step("hold", lambda: asyncio.to_thread(_lock, log, True))
+    except asyncio.CancelledError:
+        return await step("compensate", lambda: _lock(log, False))
+
+
+@durable
+async def overdue(log: str) -> Any:
+    """Runs a step that ignores its time limit once."""
+    return await step("hold", lambda: asyncio.to_thread(_lock, log, not os.path.getsize(log)), time_limit="500ms", retries=10, retry_delay="1ms")

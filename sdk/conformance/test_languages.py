@@ -1,0 +1,59 @@
+"""Runs every case in every language. See README.md."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import os
+import re
+import sys
+import unittest
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "python/tests"))
+
+from deployment import BIN, start_node  # noqa: E402
+from driver import HERE, LANGUAGES, Project, Run  # noqa: E402
+
+CASES: dict[str, Any] = {f"{file.stem}: {name}": case for file in sorted(HERE.glob("cases/*.yaml")) for name, case in yaml.safe_load(file.read_text("utf-8")).items()}
+
+
+class Cached(unittest.TestCase):
+    languages = list(LANGUAGES)
+    replays = False
+    options: tuple[str, ...] = ()
+
+    def setUp(self) -> None:
+        stack = contextlib.ExitStack()
+        self.addCleanup(stack.close)
+        os.environ["FLOW_BIN"] = str(BIN)
+        self.node = start_node(stack, "--test-clock", f"--cpus={2 * len(LANGUAGES)}")
+
+    def test_cases(self) -> None:
+        projects: dict[str, Project] = {}
+        for (name, case), language, other in itertools.product(CASES.items(), self.languages, self.languages):
+            title = f"{name} in {language}" + (f" and {other}" if case.get("pairs") else "")
+            if (other != language and not case.get("pairs")) or not re.search(os.environ.get("CASES", ""), title):
+                continue
+            for needed in sorted({language, other} - projects.keys()):
+                projects[needed] = Project(self.node, needed, self.replays, self.options)
+            has_gap = {language, other} & case.get("gaps", {}).keys()
+            with self.subTest(title), self.assertRaises(AssertionError, msg="a declared gap passes") if has_gap else contextlib.nullcontext():
+                Run(projects[language], other).run(case["do"])
+        self.assertTrue(projects, "CASES matches no case")
+
+
+class Replayed(Cached):
+    replays = True
+
+
+class Shared(Cached):
+    languages = [name for name, language in LANGUAGES.items() if language.shares_workers]
+    options = ("--call-cpus=0.01",)
+
+
+if __name__ == "__main__":
+    unittest.main()
