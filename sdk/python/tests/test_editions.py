@@ -50,6 +50,12 @@ class Editions(unittest.TestCase):
         with self.assertRaises(Unreachable):
             self.data("b", {1})
 
+    def test_the_rules_of_edition_3_wait_for_an_unreachable_network_only_once(self):
+        self.ask.side_effect = [Unreachable("down"), Unreachable("down"), {"edition": 2, "projectEdition": 3}]
+        with self.assertLogs("elasticcode"):
+            self.assertEqual([_editions.is_third("a", 5) for _ in range(4)], [False, False, True, True])
+        self.assertEqual([call.kwargs["patience"] for call in self.ask.call_args_list], [5, 0, 0])
+
     def test_an_older_node_has_edition_1(self):
         self.ask.side_effect = _client.Unsupported()
         self.assertEqual(Socket(due)._declared.decode('"2026-03-01"', None), "2026-03-01")

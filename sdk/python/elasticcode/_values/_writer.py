@@ -189,6 +189,8 @@ class Writer:
         if is_a(value, "enum.Enum"):
             return value.value
         if is_a(value, "datetime.timedelta"):
+            if self._fallback is not None and abs(value.days) > 10_000 and type(value)(seconds=value.total_seconds()) != value:
+                return self._fallback(value)  # a model also reads ISO 8601, which keeps all digits
             return value.total_seconds() if value == value else None
         if self._is_binary(value):
             not_json(value)  # a blob must be tagged only once, so write() starts again with convert()

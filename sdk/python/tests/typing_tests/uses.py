@@ -1,0 +1,104 @@
+"""Uses of the package. Type checkers must reject exactly the lines that end with the comment "wrong"."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import timedelta
+from decimal import Decimal
+from typing import Any, Optional
+
+from typing_extensions import assert_type
+
+from elasticcode import Actor, Event, Result, Retry, Socket, Tree, actor, durable, event, expr, parallel, pipeline, sleep, step, task
+
+DAY = timedelta(days=1)
+
+
+@dataclass
+class Item:
+    name: str
+
+
+add = Event("add", Item, returns=list[Item])
+note = Event("note", Optional[str])
+close = Event("close", None)
+
+
+@task(retries=1, time_limit=DAY)
+def price(sku: str, count: int = 1) -> Decimal:
+    return Decimal(count)
+
+
+@task
+async def total(first: int, second: int) -> int:
+    return first + second
+
+
+async def added(item: Item) -> list[Item]:
+    return [item]
+
+
+@durable(time_limit=DAY)
+async def steps_and_events() -> None:
+    assert_type(await step("a", lambda: price("a"), retry_delay=DAY, time_limit=DAY), Decimal)
+    assert_type(await step("a", lambda: total(1, 2)), int)
+    assert_type(await step("a", lambda: price("a"), returns=Decimal), Decimal)
+    assert_type(await step("a", lambda: added(Item("a")), returns=list[Item]), list[Item])
+    await step("a", lambda: price("a"), returns=Optional[Decimal])
+    await step("a", lambda: 1, retrys=1)  # wrong
+    await step("a", price)  # wrong
+    await sleep(DAY)
+    assert_type(await event(add, timeout=DAY), Item)
+    assert_type(await event(add, reply=lambda item: [item]), list[Item])
+    assert_type(await event(add, reply=added), list[Item])
+    assert_type(await event("add", timeout=DAY), Any)
+    await event(add, reply=price)  # wrong
+    await event(add, timout=1)  # wrong
+
+
+def answers(call: Result[None]) -> None:
+    assert_type(call.ask(add, Item("a")).get(DAY), list[Item])
+    call.wait_for(add, DAY)
+    call.answer(note, None)
+    call.answer(close)
+    call.answer("add", 1)
+    call.answer(add, "tea")  # wrong
+    call.answer(add)  # wrong
+    call.ask(add, 1)  # wrong
+    Socket(steps_and_events).answer(add, 1, tags={})  # wrong
+
+
+def options() -> None:
+    price.options(delay=DAY, retry_delay=DAY, time_limit=DAY, enqueue_timeout=DAY).submit("a").exception(DAY)
+    parallel([pipeline([price.step(), event(add)], timeout=DAY)], timeout=DAY).options(timeout=DAY)
+    task(added, name="a", retries=1)
+    price.options(retrys=1)  # wrong
+    price.options(retries="1")  # wrong
+    Socket(added).options(retrys=1)  # wrong
+    task(retrys=1)  # wrong
+    task(added, retrys=1)  # wrong
+    durable(retries=1)  # wrong
+    actor(expires=DAY)  # wrong
+    raise Retry(after=DAY)
+
+
+def workflows() -> None:
+    assert_type(price.map(["a"]), Tree[list[Decimal]])
+    assert_type(price.step(count=2), Tree[Decimal])
+    assert_type(Socket(total).step(2), Tree[int])
+    price.step("a", 2)
+    price.step(sku=expr("input.sku"), count=2)
+    price.map(expr("input"))
+    price.options(retries=1).map(concurrency=2)
+    total.map([(1, 2)]).options(spread=True)
+    total.step().options(spread=True)
+    Socket("a.b").step(1, any=2).map([1])
+    Socket("a.b").map([1])
+    Actor("a.B", 1).add.map([1])
+    price.map([1])  # wrong
+    total.map([1])  # wrong
+    Socket(added).map(["a"])  # wrong
+    price.step(cont=2)  # wrong
+    price.step(count="2")  # wrong
+    Socket(total).step("a")  # wrong
+    Socket(total).step(1, 2, 3)  # wrong
