@@ -9,6 +9,7 @@ from . import methods
 from .apps import MAX_DOC, parameters
 from .bundled._settings import as_text
 from .descriptions import describe_types
+from .project import check_declarations
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -19,9 +20,9 @@ HIDDEN = "another decorator hides the function's settings; make it use functools
 OLD_PACKAGE = "actor %s has no inherited methods or computed settings, because the project installs an older elasticcode package; remove or upgrade it"
 
 
-def describe_module(module: ModuleType, warnings: list[str]) -> bytes:
+def describe_module(module: ModuleType) -> bytes:
     """Returns a manifest without sockets. The node merges it into the parser's."""
-    manifest: dict[str, list] = {"functions": [], "warnings": warnings}
+    manifest: dict[str, list] = {"functions": [], "warnings": check_declarations(module, "module")}
     for name, value in list(vars(module).items()):
         if issubclass(type(value), type):
             if "__actor_name__" in vars(value) and value.__module__ == module.__name__ and value.__name__ == name:

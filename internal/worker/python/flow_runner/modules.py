@@ -7,6 +7,7 @@ import importlib.util
 import inspect
 import sys
 
+from .bundled._values import _edition
 from .functions import Function
 
 TYPE_CHECKING = False
@@ -25,17 +26,14 @@ class Module:
         self.wait: Any = None  # runs a coroutine; None if hooks do not run
         self.module = load(self.name, hello["file"])
         self.described = b""
-        warnings: list[str] = []
-        if "elasticcode" in sys.modules:
-            from .project import check_declarations
-
-            warnings = check_declarations(self.module, "module")
         if hello.get("describe"):  # before any hotfix, which does not change sockets
             from .module_manifest import describe_module
 
-            self.described = describe_module(self.module, warnings)
-        else:
-            sys.stderr.writelines("warning: %s\n" % warning for warning in warnings)
+            self.described = describe_module(self.module)
+        elif "elasticcode" in sys.modules and (_edition.own() >= 3 or _edition.warns()):
+            from .project import check_declarations
+
+            sys.stderr.writelines("warning: %s\n" % warning for warning in check_declarations(self.module, "module"))
         for o in hello.get("overrides", ()):
             # An override runs in the module's namespace, so that it sees the same names as the function that
             # it replaces.

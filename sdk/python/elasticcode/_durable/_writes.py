@@ -26,7 +26,9 @@ def declared_maps(cls: type) -> dict[str, Declared]:
 
 def check_not_attributes(declared: dict[str, Declared], state: dict[str, Any]) -> None:
     for name in declared.keys() & state.keys():
-        raise Rejected(f"{declared[name].place} is declared as a StoredMap, but is stored as an ordinary attribute; copy it to a map with a new name (the state is kept)", "bad_value")
+        raise Rejected(
+            f"{declared[name].place} is declared as a StoredMap, but is stored as an ordinary attribute; copy it to a map with a new name (the state is kept)", "bad_value"
+        )
 
 
 class Writes:

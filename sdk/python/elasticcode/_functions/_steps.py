@@ -88,7 +88,7 @@ async def step(name: str, function: Callable[[], Any], /, *, returns: Any = ...,
     try:
         return typed.read(value)
     except ValueError as error:
-        raise Refused(str(error)) from None
+        raise Refused(f"step {name}: {error}") from None
 
 
 def _result_type(name: str, function: Callable[[], Any], returns: Any, module: str) -> Typed:
@@ -96,10 +96,10 @@ def _result_type(name: str, function: Callable[[], Any], returns: Any, module: s
     from .._values._typed import Typed, compiled, result_of  # slow to import
     from .._values._types import JSON, Unsupported
 
-    declared, place = result_of(function) if returns is ... else compiled(returns, module), f"step {name}: result"
+    declared = result_of(function) if returns is ... else compiled(returns, module)
     if isinstance(declared, Unsupported):
-        raise Refused(f"{place}: {declared.problem}; {declared.remedy}" + ", or pass returns=" * (returns is ...))
-    return Typed(declared, place, _DECLARE if declared is JSON else "")
+        raise Refused(f"step {name}: result: {declared.problem}; {declared.remedy}" + ", or pass returns=" * (returns is ...))
+    return Typed(declared, "result", _DECLARE if declared is JSON else "")
 
 
 def _warn_if_changed(name: str, line: str, value: Any) -> Any:

@@ -123,7 +123,11 @@ def run_step(scheduler: Scheduler, call: LocalCall) -> None:
             value = _awaited(settled(value), attempt, closure.function)
         if isinstance(value, Tree):
             raise Rejected("a step cannot return a workflow, sleep() or event(); await it in the durable function instead")
-        return encode(closure.result(value), "result", SimpleNamespace(__binary__=True) if hasattr(getattr(parent.function, "function", parent.function), "__binary__") else None)
+        try:
+            value = closure.result(value)
+        except Rejected as error:
+            raise Rejected(f"step {call.step_name}: {error}") from None
+        return encode(value, "result", SimpleNamespace(__binary__=True) if hasattr(getattr(parent.function, "function", parent.function), "__binary__") else None)
 
     def start(attempt: Attempt) -> Any:
         with attempt.watching(closure.function):
