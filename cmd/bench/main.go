@@ -98,7 +98,7 @@ func parse(args []string) (options, error) {
 	f.StringVar(&baseFlags, "base-flags", "", "-flags of the baseline")
 	f.BoolVar(&o.base.python, "base-python", false, "run the Python function in the baseline, to compare another language with it")
 	f.StringVar(&o.base.sdk, "base-sdk", "", "`directory` of another Python package, such as a release's sdk/python, for 'Python client' and 'Celery costs' to compare with")
-	f.IntVar(&o.submitted, "submitted", 20_000, "number of calls of each spelling in 'Python options' and 'Python spellings', and of each edition in 'Python editions'")
+	f.IntVar(&o.submitted, "submitted", 20_000, "number of calls of each spelling in 'Python options' and 'Python spellings', and of each edition in 'Python editions' and 'Python typed calls'")
 	f.StringVar(&o.sdk, "sdk", ownSDK, "`directory` of the Python package for 'Python options' and Celery; set it with -bin to measure a release")
 	f.BoolVar(&quick, "quick", false, fmt.Sprintf("quick run: %s per load, %d calls buffered", quickEach, quickBuffered))
 	f.StringVar(&o.blobs.ray, "ray", "", "`python` interpreter with Ray and numpy, for 'blob array' to compare with")
@@ -222,7 +222,7 @@ func run(ctx context.Context, o options, to io.Writer) (err error) {
 		return pairs(ctx, o, dir, to)
 	}
 	r := newReport(ctx)
-	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, neighbours, watchedMap, continuousBackup, namedSchedules, burst, pinnedCalls, durableLoads, otherModule, expressionLoads, kafkaSource, replay, stepLoads, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, tunnelLoads, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
+	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, pythonTyped, neighbours, watchedMap, continuousBackup, namedSchedules, burst, pinnedCalls, durableLoads, otherModule, expressionLoads, kafkaSource, replay, stepLoads, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, tunnelLoads, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, backlog} {
 		if err := measure(ctx, o, dir, r); err != nil {
 			return err
 		}

@@ -51,6 +51,7 @@ func (l python) prepare(ctx context.Context, p *messages.Processor, c checkout, 
 		return err
 	}
 	e.Notes = append(e.Notes, made.notes...)
+	e.Notes = append(e.Notes, l.ignoredTasks(ctx, p, c)...)
 	e.Interpreter, e.Paths, e.ModulePath, e.Overrides = made.interpreter(), made.paths(c), c.module.byFile(), p.GetOverrides()
 	return nil
 }

@@ -24,6 +24,9 @@ var setup = []stage{
 		bin/env/basic/bin/uv pip install -q --compile-bytecode --python "$1" pip uv==0.13.8 $(printf -- '-r %s ' ` + requirements + `)`},
 	{name: "programs-env", programs: []string{"micromamba"}, key: missingServers, script: `
 		micromamba create -q -y -p "$1" -c conda-forge golangci-lint=2.12.2 rabbitmq-server=4 kubernetes-server=1.34 kubernetes-helm=4 etcd $(` + missingServers + `)`},
+	{name: "interpreters-env", programs: []string{"micromamba"}, key: `uname -m`, script: `
+		micromamba create -q -y -p "$1/oldest" -c conda-forge python=3.9
+		micromamba create -q -y -p "$1/newest" -c conda-forge python=3.15`},
 	{name: "kafka-env", programs: []string{"mvn", "java"}, key: `cat sim/*/testdata/kafka/pom.xml`, script: `
 		export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS-}"
 		mvn -q -B -f sim/*/testdata/kafka/pom.xml org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies -DoutputDirectory="$1"`},

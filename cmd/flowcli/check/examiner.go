@@ -194,5 +194,13 @@ func (e *examiner) state(ctx context.Context, methods []string, actor *messages.
 		return problems, nil
 	}
 	more, err := typeProblems(e.session.StateMisfit(ctx, method, actor.State))
-	return append(problems, more...), err
+	if len(more) > 0 || err != nil {
+		return append(problems, more...), err
+	}
+	fields, err := e.session.UnknownFields(ctx, method, actor.State)
+	for _, field := range fields {
+		text := "the code does not declare the stored field " + field + ", which is lost if a method replaces its object"
+		problems = append(problems, problem{level: levelChange, key: text, text: text})
+	}
+	return problems, err
 }

@@ -241,6 +241,14 @@ func (s *Session) StateMisfit(ctx context.Context, method, state string) (reason
 	return reason, err
 }
 
+// UnknownFields returns the fields in a state that the class of a method does not declare. The state must fit that class.
+func (s *Session) UnknownFields(ctx context.Context, method, state string) (fields []string, err error) {
+	if s.hasTypes() {
+		err = s.probe(ctx, &fields, "unknown_fields", method, state)
+	}
+	return fields, err
+}
+
 func (s *Session) hasTypes() bool {
 	return s.config.Code.Language == messages.Python && s.config.Code.Edition >= 2
 }

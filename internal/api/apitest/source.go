@@ -43,7 +43,11 @@ func (w *world) Project(_ context.Context, p *messages.Processor) (*messages.Pro
 	if !strings.Contains(p.Gitrepo, "with-table") {
 		return nil, nil
 	}
-	return &messages.Project{File: "pyproject.toml", Module: "pyfi.processors.sample", Edition: 2}, nil
+	table := &messages.Project{File: "pyproject.toml", Module: "pyfi.processors.sample", Edition: 2}
+	if strings.HasSuffix(p.Gitrepo, "edition-3") {
+		table.Edition = 3
+	}
+	return table, nil
 }
 
 // Slots returns the state of a node's slots.

@@ -29,4 +29,11 @@ func TestTableNeedsItsFeatureLevel(t *testing.T) {
 	if err := create("with-table"); err != nil {
 		t.Fatal(err)
 	}
+	if err := create("with-table-of-edition-3"); err == nil || !strings.Contains(err.Error(), "needs level 11") {
+		t.Fatalf("below the level of edition 3: %v", err)
+	}
+	s.FeatureLevel = messages.LevelEdition3
+	if err := create("with-table-of-edition-3"); err != nil {
+		t.Fatal(err)
+	}
 }

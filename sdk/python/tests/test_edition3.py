@@ -5,6 +5,7 @@ import importlib
 import itertools
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -17,7 +18,7 @@ from pathlib import Path
 from types import ModuleType
 from unittest import mock
 
-from deployment import ROOT, Deployment
+from deployment import BIN, ROOT, Deployment
 
 PROJECT = Path(__file__).resolve().with_name("edition3_project")
 sys.path.insert(0, str(PROJECT))
@@ -134,8 +135,20 @@ class OnANode(StepsAndEvents, Deployment):
                 table, message = f'[tool.elasticcode]\n{kind} = "mail_{kind}"\n', r"@task has no effect on \S*Mail.send, because its class is not an @actor"
                 self.commit({f"mail_{kind}.py": code, "pyproject.toml": table})
                 self.assertRegex(self.flowcli("-o", "json", "spawn", "--dry-run"), message)
+                notes = subprocess.run(
+                    [BIN / "flowcli", "-a", self.node.address, "spawn", "--workers", "1"], cwd=self.repository, text=True, capture_output=True, check=True
+                ).stderr
+                self.assertEqual(len(re.findall(message, notes)), 1, notes)
                 self.commit({"pyproject.toml": table + "edition = 3\n"})
                 self.assertRegex(self.flowcli("spawn", "--workers", "1", fails=True), message)
+
+    def test_check_names_the_stored_fields_that_the_code_lacks(self) -> None:
+        code = HEAD.replace(", exact_bank", "") + "@dataclass\nclass P:\n    name: str = ''\n%s@actor\nclass A:\n    p: P\n    def m(self): self.p = P()\n"
+        self.commit({"fields.py": code % "    points: int = 1\n", "pyproject.toml": '[tool.elasticcode]\nmodule = "fields"\n'})
+        self.flowcli("spawn", "--workers", "1")
+        Actor("fields.A", "a").m()
+        self.commit({"fields.py": code % ""})
+        self.assertIn("does not declare the stored field P.points", self.flowcli("check", "fields"))
 
     @unittest.skipUnless("FLOW_TEST_RELEASE" in os.environ, "make interpreters runs it")
     def test_the_released_client_calls_edition_3(self) -> None:
@@ -297,8 +310,6 @@ if sys.version_info >= (3, 12):
 
 
 class UnreadableAnnotations(Deployment):
-    variables = {"FLOW_PYTHON": sys.executable}
-
     def test_they_never_shift_to_another_parameter(self) -> None:
         with testing.local(module := module_of(self, 2, UNREADABLE, "")):
             self.assertEqual([Socket(module.traced)(7, 15), Socket(module.supplied)(7, 15)], ["[7, Decimal('15')]", "[Decimal('7'), 15]"])
@@ -310,7 +321,7 @@ class UnreadableAnnotations(Deployment):
     def test_each_gives_one_warning_and_the_app_is_deployed(self) -> None:
         for edition in (1, 3):
             self.commit({"gone.py": UNREADABLE, "pyproject.toml": f'[tool.elasticcode]\napp = "gone"\nedition = {edition}\n'})
-            self.flowcli("spawn", "--workers", "1")
+            self.flowcli("spawn", "--workers", "1", "--python", sys.executable)
             self.assertIsNone(Actor("gone.Cart", "a").add())
         warnings = _client.current().ask("Objects/Get", {"kind": "KIND_PROCESSOR", "name": "gone"})["object"]["processor"]["warnings"]
         names = "traced supplied plain batch nested Cart.add".split() + ["aliased"] * (sys.version_info >= (3, 12))

@@ -441,9 +441,27 @@ def functions(data):
     return list(found.values())
 
 
+def ignored_tasks(data):
+    """Returns a warning for each @task that gets no socket. A worker finds more of these mistakes, but only by importing the module."""
+    defined, declarations = parse(data, Declarations)
+    found = []
+    for node, _ in defined:
+        if isinstance(node, FUNCTION) and node.name.startswith("_"):
+            found.append((node, node.name, "a module's private functions get no sockets"))
+        elif isinstance(node, ast.ClassDef):
+            found.append((node, node.name, "it is a class"))
+            is_actor = "actor" in declarations.decorators(node) or declarations.is_base(node)
+            why = "only an actor's public instance methods get sockets" if is_actor else "its class is not an @actor"
+            found += [(each, "%s.%s" % (node.name, each.name), why) for each in node.body if isinstance(each, FUNCTION) and not (is_actor and is_public_method(each))]
+    return ["@task has no effect on %s, because %s (edition 3 refuses this)" % (name, why) for node, name, why in found if "task" in declarations.decorators(node)]
+
+
 def main():
     try:
-        found = {"functions": functions(sys.stdin.buffer.read())}
+        data = sys.stdin.buffer.read()
+        found = {"functions": functions(data)}
+        if b"elasticcode" in data and (warnings := ignored_tasks(data)):
+            found["warnings"] = warnings
     except SyntaxError as e:
         where = "line %s: " % e.lineno if e.lineno else ""
         shown = ": " + e.text.strip()[:200] if e.text else ""

@@ -17,6 +17,7 @@ from .bundled._values._codec import revive
 from .bundled._values._declarations import state_of
 from .bundled._values._files import Source
 from .bundled._values._tags import PREFIX, STORED
+from .bundled._values._unknown_fields import UnknownFields
 from .functions import Function
 
 TYPE_CHECKING = False
@@ -82,7 +83,7 @@ class Probes:
         """Returns why a state does not have its declared types, or "". It does not read stored blobs."""
         if self.results.edition < 2:
             return ""
-        state = {name: references(value) for name, value in json.loads(text).items() if STORED not in json.dumps(value)}
+        state = without_stored_blobs(text)
         try:
             actor = self.code.find(method, in_context=True).actor
             check_not_attributes(declared_maps(actor), state)
@@ -90,6 +91,15 @@ class Probes:
         except Rejected as error:
             return str(error)
         return ""
+
+    def unknown_fields(self, method: str, text: str) -> list[str]:
+        """Returns the fields in a state that its types do not declare. The state must fit those types."""
+        declared, state = state_of(self.code.find(method, in_context=True).actor), without_stored_blobs(text)
+        return UnknownFields(declared.attributes, state, declared.read(state, False)).names()
+
+
+def without_stored_blobs(state: str) -> dict[str, Any]:
+    return {name: references(value) for name, value in json.loads(state).items() if STORED not in json.dumps(value)}
 
 
 def references(value: Any) -> Any:

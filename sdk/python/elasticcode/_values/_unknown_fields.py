@@ -30,6 +30,10 @@ class UnknownFields:
                 if extra := _extra(value, written):
                     self.found[id(value)] = value, extra
 
+    def names(self) -> list[str]:
+        """Returns the fields as CLASS.FIELD. An item of a NamedTuple has its position instead of a name."""
+        return sorted({f"{type(value).__name__}.{key}" for value, extra in self.found.values() for key in (extra if type(extra) is dict else [len(value)])})
+
     def encode(self, encode: Callable[..., bytes], state: dict[str, Any], what: str, **options: Any) -> bytes:
         """Encodes a state with the undeclared fields of its objects."""
         state = dict(state)
