@@ -44,13 +44,14 @@ def unsupported(name: str, types: Any, actor: type | None) -> list[str]:
     from .bundled._values._models import Model
     from .bundled._values._types import Unsupported, walk
 
-    places = [("%s: argument %s" % (name, each.name), each.type) for each in types.parameters() + types.unreadable()]
+    places = [("%s: argument %s" % (name, each.name), each.type) for each in types.parameters()]
     places += [(name + ": result", types.result), (name + ": item", types.item)]
     if actor is not None:
         places += [("%s.%s" % (actor.__name__, attribute), declared) for attribute, declared in state_of(actor).attributes.items()]
     # A pydantic model converts the types that only it knows.
     found = [(place, part) for place, declared in places for part in walk(declared, skip=Model) if isinstance(part, Unsupported)]
-    return list(dict.fromkeys("%s: %s, so a value for it is refused; %s" % (place, part.problem, part.remedy) for place, part in found))
+    unreadable = ["%s: argument %s: %s; %s" % (name, each.name, each.type.problem, each.type.remedy) for each in types.unreadable]
+    return unreadable + list(dict.fromkeys("%s: %s, so a value for it is refused; %s" % (place, part.problem, part.remedy) for place, part in found))
 
 
 def ignored_parameter(function: Callable, method: bool) -> str:

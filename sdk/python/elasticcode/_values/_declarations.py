@@ -50,6 +50,7 @@ class Declaration:
         self.edition = edition
         self.positional: list[Parameter] = []  # without those that a decorator seems to supply
         self._all_positional: list[Parameter] = []
+        self.unreadable: list[Parameter] = []  # of a decorated function, which may work without their annotations
         self.named: dict[str, Parameter] = dict.fromkeys(["actor_id"] if method else [], _UNDECLARED)
         self.other_positional = self.other_named = _UNDECLARED
         self.result: Type = ANY
@@ -75,7 +76,9 @@ class Declaration:
         self._is_wrapped = hasattr(outer, "__wrapped__") and not is_batched
         for position, each in enumerate(signature.parameters.values()):
             declared = ANY if position < self._first or each.name in ROUTES and each.kind is not each.POSITIONAL_ONLY else scope.compile(each.annotation, each.default)
-            self._add(each, Parameter(each.name, _element(declared) if is_batched else declared, each.default is each.empty and each.name not in ROUTES))
+            if isinstance(declared, Unreadable) and (is_batched and self.edition < 3 or self._is_wrapped and each.kind not in (each.VAR_POSITIONAL, each.VAR_KEYWORD)):
+                self.unreadable.append(Parameter(each.name, declared))
+            self._add(each, Parameter(each.name, _element(declared, self.edition) if is_batched else declared, each.default is each.empty and each.name not in ROUTES))
         returns = scope.resolve(signature.return_annotation)
         origin, arguments = typing.get_origin(returns) or returns, typing.get_args(returns)
         if inspect.isgeneratorfunction(inner) or inspect.isasyncgenfunction(inner):
@@ -87,7 +90,7 @@ class Declaration:
         elif origin is abc.Awaitable or origin is abc.Coroutine:
             self.result = scope.compile(arguments[-1]) if arguments else ANY
         else:
-            self.result = _element(scope.compile(returns)) if is_batched else scope.compile(returns)
+            self.result = _element(scope.compile(returns), self.edition) if is_batched else scope.compile(returns)
 
     def _add(self, declared: inspect.Parameter, parameter: Parameter) -> None:
         if declared.kind is declared.VAR_POSITIONAL:
@@ -113,10 +116,6 @@ class Declaration:
             return self._all_positional
         is_ambiguous = count > sum(each.required and each.name not in named for each in self.positional)
         return self._all_positional if is_ambiguous and self.edition >= 3 else self.positional
-
-    def unreadable(self) -> list[Parameter]:
-        """Returns the parameters that parameters() omits, if their annotations cannot be evaluated."""
-        return [each for each in self.named.values() if self._is_wrapped and isinstance(each.type, Unreadable)]
 
     def parameters(self) -> list[Parameter]:
         """Returns the parameters that callers fill."""
@@ -280,7 +279,9 @@ def parse_spelled(text: str | bytes) -> tuple[Any, dict[int, str]]:
     return json.loads(text, parse_float=parse), spellings
 
 
-def _element(declared: Type) -> Type:
+def _element(declared: Type, edition: int) -> Type:
+    if edition >= 3 and isinstance(declared, Unreadable):
+        return declared
     declared = declared.inner if isinstance(declared, Constrained) else declared
     return declared.item if isinstance(declared, Collection) else ANY
 
