@@ -44,12 +44,13 @@ def module_of(test: unittest.TestCase, edition: int, code: str, head: str = HEAD
         return importlib.import_module(name)
 
 
-def state_after(cls: type, method: str, stored: dict) -> dict:
+def state_after(cls: type, method: str, stored: dict, times: int = 1) -> dict:
     """Runs a method on a state that other code has stored."""
     with testing.local(cls) as network:
         actor = Actor(cls, "a")
         network._scheduler.states[actor._name, "a"] = json.dumps(stored)
-        getattr(actor, method)()
+        for _ in range(times):
+            getattr(actor, method)()
         return network.state(actor)
 
 
@@ -268,6 +269,10 @@ class UnknownFields(unittest.TestCase):
             self.assertEqual(
                 state_after(cart, "sell", stored), {"lines": [{**second, "name": "renamed"}], "sold": {"1": {"name": "new", "row": None}, "2": first}, "point": [1, 2]}
             )
+
+    def test_they_stay_with_an_object_that_a_private_attribute_refers_to(self) -> None:
+        code = "@dataclass\nclass P:\n  n: int = 0\n@actor\nclass A:\n  p: P\n  def __init__(self): self.p = P()\n  def m(self): self._p = self.p; self.p.n += 1"
+        self.assertEqual(state_after(module_of(self, 3, code).A, "m", {"p": {"n": 0, "new": 1}}, times=3), {"p": {"n": 3, "new": 1}})
 
 
 UNREADABLE = (

@@ -240,7 +240,7 @@ class Activation:
             self._defaults = None
         if self._declared is not None:
             written, stored = stored, self._declared.read(stored, self._durable)
-            self._encode = self._declared.encoder(self._encode_declared, written, stored)
+            self._encode = self._declared.encoder(self._encode_declared, written, {**stored, **self._aliases.kept})
         self._clear()
         attributes = vars(self.instance)
         for name, value in stored.items():
