@@ -105,7 +105,7 @@ func rules() map[string][]string {
 	// The tests of expr run workflows in a partition, and those of builtin use the node's end of the
 	// worker protocol and the sinks' test servers.
 	r["internal/expr"] = []string{"messages", "internal/partition"}
-	r["internal/builtin"] = []string{"messages", "internal/expr", "internal/builtin/catalog", "internal/worker", "internal/sink"}
+	r["internal/builtin"] = []string{"messages", "internal/expr", "internal/builtin/catalog", "internal/worker", "internal/sink", "internal/blob"}
 	r["internal/builtin/catalog"] = []string{"messages"}
 	r["internal/api"] = append(r["internal/api"], "internal/calendar", "internal/signature")
 	for _, user := range []string{"internal/api", "actors", "cmd/flowcli"} {

@@ -15,6 +15,7 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/elasticcode/flow/internal/blob/s3store"
 	"github.com/elasticcode/flow/internal/broker/awsaccount"
 )
 
@@ -34,23 +35,14 @@ func openS3(s settings) (map[string]function, error) {
 		return nil, err
 	}
 	v := s.Variables
-	options := s3.Options{
-		Region:      account.Region,
-		Credentials: account.Credentials,
-		HTTPClient:  &http.Client{Transport: s.transport(), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
-		Retryer:     aws.NopRetryer{}, // the call is retried instead
-
-		// Stores other than AWS often support neither checksum trailers nor bucket subdomains.
-		RequestChecksumCalculation: aws.RequestChecksumCalculationWhenRequired,
-		ResponseChecksumValidation: aws.ResponseChecksumValidationWhenRequired,
-	}
 	if endpoint := v["ENDPOINT"]; endpoint != "" {
 		if _, _, err := parseBase(endpoint); err != nil {
 			return nil, errors.New("the variable ENDPOINT must be an http or https address")
 		}
-		options.BaseEndpoint, options.UsePathStyle = &endpoint, true
 	}
-	b := &bucket{client: s3.New(options), name: v["BUCKET"]}
+	// The client does not retry a request, because the call is retried.
+	client := s3store.NewClient(aws.Config{Region: account.Region, Credentials: account.Credentials}, v["ENDPOINT"], s.transport(), aws.NopRetryer{})
+	b := &bucket{client: client, name: v["BUCKET"]}
 	if prefix := strings.Trim(v["PREFIX"], "/"); prefix != "" {
 		b.prefix = prefix + "/"
 	}
@@ -98,9 +90,9 @@ func (b *bucket) read(ctx context.Context, name string) ([]byte, error) {
 }
 
 func (b *bucket) write(ctx context.Context, name string, content []byte) error {
-	_, err := b.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.name, Key: aws.String(b.prefix + name), Body: bytes.NewReader(content),
-		ContentType: aws.String(cmp.Or(mime.TypeByExtension(path.Ext(name)), "application/octet-stream"))})
-	return s3Failure(name, err)
+	request := &s3.PutObjectInput{Bucket: &b.name, Key: aws.String(b.prefix + name),
+		ContentType: aws.String(cmp.Or(mime.TypeByExtension(path.Ext(name)), "application/octet-stream"))}
+	return s3Failure(name, s3store.PutObject(ctx, b.client, request, bytes.NewReader(content), int64(len(content))))
 }
 
 // s3Failure classifies an error that the store responded with. It returns other errors unchanged.

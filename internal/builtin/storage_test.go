@@ -24,6 +24,7 @@ func fakeBucket(t *testing.T, objects map[string]string) (url string) {
 		mu.Lock()
 		defer mu.Unlock()
 		key, query := strings.TrimPrefix(r.URL.Path, "/b/"), r.URL.Query()
+		w.Header().Set("ETag", `"tag"`)
 		switch content, exists := objects[key]; {
 		case !strings.Contains(r.Header.Get("Authorization"), "Credential=KEY/"):
 			http.Error(w, "<Error><Code>AccessDenied</Code><Message>wrong key</Message></Error>", http.StatusForbidden)
@@ -101,6 +102,15 @@ func TestStoresListReadAndWrite(t *testing.T) {
 		})
 	}
 	connect(t, bucketSettings(url, "OTHER")).want("list", `{}`, "S3Error: AccessDenied: wrong key")
+}
+
+func TestBucketDoesNotTakeAWebPageForSuccess(t *testing.T) {
+	for _, page := range []string{"<html>Sign in</html>", ""} {
+		c := connect(t, bucketSettings(serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, page) }), "KEY"))
+		for function, named := range map[string]string{"write": `{"path": "a", "content": "x"}`, "read": `{"path": "a"}`, "list": `{}`} {
+			c.want(function, named, "did not respond like an S3 store")
+		}
+	}
 }
 
 func TestLinksDoNotLeadOutOfTheDirectory(t *testing.T) {

@@ -4,13 +4,11 @@ package sink
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/md5"
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"net/url"
@@ -64,28 +62,14 @@ func openS3(ctx context.Context, a sinkurl.Address, secret *string) (Target, err
 		}
 		b.secrets = []string{keys.SecretAccessKey, keys.SessionToken}
 	}
-	b.client = s3.NewFromConfig(settings, b.configure)
+	b.transport = s3store.NewTransport(settings, concurrentPuts)
+	b.client = s3store.NewClient(settings, b.Endpoint, b.transport, putRetryer())
 	b.openBlobs = func(ctx context.Context) (blob.Bucket, error) { return s3store.Open(ctx, a.String(), secret) }
 	return b, nil
 }
 
-func (b *bucket) configure(o *s3.Options) {
-	if b.Endpoint != "" {
-		o.BaseEndpoint = &b.Endpoint
-	}
-	// Other stores than AWS often support neither bucket subdomains nor checksum trailers.
-	o.UsePathStyle = o.BaseEndpoint != nil
-	o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
-
-	client, ok := o.HTTPClient.(*awshttp.BuildableClient) // It has the node's AWS_CA_BUNDLE.
-	if !ok {
-		client = awshttp.NewBuildableClient()
-	}
-	b.transport = client.GetTransport()
-	b.transport.MaxIdleConnsPerHost = concurrentPuts
-	o.HTTPClient = putClient{b.transport}
-
-	o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) {
+func putRetryer() aws.Retryer {
+	return retry.NewStandard(func(o *retry.StandardOptions) {
 		o.MaxAttempts = maxPutAttempts
 		o.RateLimiter = ratelimit.None // The stream backs off when a write fails.
 		o.Backoff = retry.BackoffDelayerFunc(func(attempt int, _ error) (time.Duration, error) {
@@ -93,29 +77,6 @@ func (b *bucket) configure(o *s3.Options) {
 		})
 	})
 }
-
-// putClient sends the SDK's requests. It follows no redirect, and it rejects a success that does
-// not come from a store, such as a proxy's sign-in page.
-type putClient struct{ transport http.RoundTripper }
-
-func (c putClient) Do(request *http.Request) (*http.Response, error) {
-	response, err := c.transport.RoundTrip(request)
-	if err != nil {
-		return nil, &url.Error{Op: request.Method, URL: request.URL.Host, Err: err}
-	}
-	if response.StatusCode/100 != 2 {
-		return response, nil
-	}
-	defer response.Body.Close()
-	if body, err := io.ReadAll(io.LimitReader(response.Body, 1)); err != nil || len(body) > 0 {
-		return nil, &url.Error{Op: request.Method, URL: request.URL.Host, Err: cmp.Or(err, errNotStored)}
-	}
-	empty := *response
-	empty.Body = http.NoBody
-	return &empty, nil
-}
-
-var errNotStored = errors.New("the server does not look like S3: expected an empty response to the upload, but got a response body; check the address and any proxy")
 
 func (b *bucket) Close() error { b.transport.CloseIdleConnections(); return nil }
 

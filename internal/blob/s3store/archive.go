@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -61,11 +60,7 @@ func (b *bucket) Create(ctx context.Context, key string, data io.Reader) error {
 	all := bytes.NewReader(first.Bytes())
 	ctx, cancel := withTimeFor(ctx, all.Size())
 	defer cancel()
-	out, err := b.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key), Body: all, ContentMD5: digest(all, 0, all.Size()), IfNoneMatch: aws.String("*")})
-	if err != nil {
-		return describe(err)
-	}
-	return requireETag(out.ETag)
+	return describe(PutObject(ctx, b.client, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key), IfNoneMatch: aws.String("*")}, all, all.Size()))
 }
 
 // createInParts uploads the part in buffer, and then the rest of the data.
@@ -87,23 +82,6 @@ func (b *bucket) createInParts(ctx context.Context, key string, buffer *bytes.Bu
 		}
 		return parts, nil
 	})
-}
-
-func (b *bucket) Read(ctx context.Context, key string) (io.ReadCloser, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	idle := time.AfterFunc(idleTimeout, cancel)
-	defer idle.Stop()
-	object, err := b.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &b.name, Key: b.key(key)})
-	if err != nil {
-		cancel()
-		return nil, describe(err)
-	}
-	data := &body{object.Body, idle, cancel}
-	if object.ETag == nil {
-		data.Close()
-		return nil, errNotS3
-	}
-	return data, nil
 }
 
 func (b *bucket) Scan(ctx context.Context, prefix, after string, visit func(key string) bool) error {

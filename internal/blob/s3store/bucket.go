@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
-	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
@@ -30,15 +28,13 @@ const (
 	idleConns   = 64
 )
 
-// errNotS3 is the error for a success that does not come from a store, such as a proxy's sign-in page.
-var errNotS3 = errors.New("the server did not respond like an S3 store; check the address and any proxy")
-
 type bucket struct {
 	client *s3.Client
 	name   string
 	prefix string // empty, or ends with a slash
 
 	putPart, copyPart int64 // the minimum sizes of parts
+	resumeDelay       time.Duration
 }
 
 // Open returns the bucket at a stored S3 address. The secret is nil if the address has none.
@@ -52,55 +48,30 @@ func Open(ctx context.Context, address string, secret *string) (blob.Bucket, err
 		return nil, err
 	}
 	at := a.Bucket()
-	b := &bucket{name: at.Name, prefix: strings.TrimPrefix(at.Prefix+"/", "/"), putPart: 8 << 20, copyPart: 256 << 20}
-	b.client = s3.NewFromConfig(settings, func(o *s3.Options) {
-		if at.Endpoint != "" {
-			o.BaseEndpoint = &at.Endpoint
-		}
-		// Stores other than AWS often support neither bucket subdomains nor checksum trailers.
-		o.UsePathStyle = o.BaseEndpoint != nil
-		o.RequestChecksumCalculation, o.ResponseChecksumValidation = aws.RequestChecksumCalculationWhenRequired, aws.ResponseChecksumValidationWhenRequired
-		client, ok := o.HTTPClient.(*awshttp.BuildableClient) // It has the node's AWS_CA_BUNDLE.
-		if !ok {
-			client = awshttp.NewBuildableClient()
-		}
-		transport := client.GetTransport()
-		transport.MaxIdleConnsPerHost = idleConns
-		o.HTTPClient = &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-		o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) { o.RateLimiter, o.MaxBackoff = ratelimit.None, maxBackoff })
-	})
+	b := &bucket{name: at.Name, prefix: strings.TrimPrefix(at.Prefix+"/", "/"), putPart: 8 << 20, copyPart: 256 << 20, resumeDelay: resumeDelay}
+	retryer := retry.NewStandard(func(o *retry.StandardOptions) { o.RateLimiter, o.MaxBackoff = ratelimit.None, maxBackoff })
+	b.client = NewClient(settings, at.Endpoint, NewTransport(settings, idleConns), retryer)
 	return b, nil
 }
 
 func (b *bucket) key(key string) *string { return aws.String(b.prefix + key) }
 
 func (b *bucket) Get(ctx context.Context, key string, offset, size int64) (io.ReadCloser, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	idle := time.AfterFunc(idleTimeout, cancel)
-	defer idle.Stop()
-	request, start := &s3.GetObjectInput{Bucket: &b.name, Key: b.key(key)}, min(offset, max(size-1, 0)) // a range cannot be empty
-	if start > 0 {
-		request.Range = aws.String(fmt.Sprintf("bytes=%d-", start))
-	}
-	object, err := b.client.GetObject(ctx, request)
+	start := min(offset, max(size-1, 0)) // a range cannot be empty
+	object, err := b.getFrom(ctx, key, start)
 	if err != nil {
-		cancel()
-		return nil, describe(err)
-	}
-	data := &body{object.Body, idle, cancel}
-	switch {
-	case object.ETag == nil || start > 0 && object.ContentRange == nil:
-		err = errNotS3
-	case object.ContentLength != nil && *object.ContentLength != size-start:
-		err = fs.ErrNotExist
-	default:
-		_, err = io.CopyN(io.Discard, data, offset-start)
-	}
-	if err != nil {
-		data.Close()
 		return nil, err
 	}
-	return data, nil
+	if object.ContentLength != nil && *object.ContentLength != size-start {
+		err = fs.ErrNotExist
+	} else {
+		_, err = io.CopyN(io.Discard, object.Body, offset-start)
+	}
+	if err != nil {
+		object.Body.Close()
+		return nil, err
+	}
+	return object.Body, nil
 }
 
 // body is a response whose reads fail if the store is idle.

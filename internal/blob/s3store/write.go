@@ -46,11 +46,7 @@ func (b *bucket) Put(ctx context.Context, key string, data io.ReaderAt, size int
 	}
 	ctx, cancel := withTimeFor(ctx, size)
 	defer cancel()
-	out, err := b.client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key), Body: io.NewSectionReader(data, 0, size), ContentMD5: digest(data, 0, size)})
-	if err != nil {
-		return describe(err)
-	}
-	return requireETag(out.ETag)
+	return describe(PutObject(ctx, b.client, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key)}, data, size))
 }
 
 // digest returns the Content-MD5 of a range, with which the store rejects a body that was damaged in

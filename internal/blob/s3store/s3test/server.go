@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/xml"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"maps"
 	"net/http"
@@ -37,6 +38,7 @@ type Server struct {
 	started  int // counts uploads
 	changes  int
 	override Override
+	cuts     int
 }
 
 // Override sees each request first. If it returns a status other than 0, the request fails with it.
@@ -71,6 +73,27 @@ func (s *Server) SetOverride(o Override) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.override = o
+}
+
+// CutDownloads drops the connection halfway through each of the next successful GET responses.
+func (s *Server) CutDownloads(count int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cuts = count
+}
+
+func (s *Server) takeCut() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.cuts--
+	return s.cuts >= 0
+}
+
+// Remove deletes the objects whose keys contain a text.
+func (s *Server) Remove(containing string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.objects, func(key string, _ []byte) bool { return strings.Contains(key, containing) })
 }
 
 // Keys returns the sorted keys that contain a text.
@@ -124,9 +147,21 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	default:
 		status, body = s.handle(r, strings.TrimPrefix(r.URL.Path, bucketPath+"/"), data)
 	}
-	w.Header().Set("ETag", `"tag"`)
+	w.Header().Set("ETag", fmt.Sprintf(`"%x"`, crc32.ChecksumIEEE(body)))
+	var start int
+	if _, err := fmt.Sscanf(r.Header.Get("Range"), "bytes=%d-", &start); err == nil && status == http.StatusOK {
+		if start < len(body) {
+			w.Header().Set("Content-Range", fmt.Sprintf("bytes %d-%d/%d", start, len(body)-1, len(body)))
+			status, body = http.StatusPartialContent, body[start:]
+		} else {
+			status, body = failure(http.StatusRequestedRangeNotSatisfiable, "InvalidRange")
+		}
+	}
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(status)
+	if r.Method == http.MethodGet && status/100 == 2 && s.takeCut() {
+		body = body[:len(body)/2]
+	}
 	_, _ = w.Write(body) // the client may have left
 }
 
