@@ -71,7 +71,7 @@ func rules() map[string][]string {
 		"internal/archive/restore": slices.Concat(vocabulary, pure, []string{"internal/archive", "internal/archive/bucket", "internal/blob", "internal/discovery", "raftstore", "cluster"}),
 		// bucket defines the objects of a backup in S3, and continuous writes them.
 		"internal/archive/bucket":     slices.Concat(vocabulary, []string{"internal/archive", "internal/blob"}),
-		"internal/archive/continuous": slices.Concat(vocabulary, concurrency, []string{"internal/archive", "internal/archive/backup", "internal/archive/bucket", "internal/blob"}),
+		"internal/archive/continuous": slices.Concat(vocabulary, concurrency, []string{"internal/archive", "internal/archive/backup", "internal/archive/bucket", "internal/blob", "raftstore"}), // its tests implement backup.Snapshot
 		// calendar is what cron lines and zones mean: the API checks them, nodes ask when.
 		"internal/calendar": {"messages"},
 		// planner computes the ticks of a partition's named schedules.

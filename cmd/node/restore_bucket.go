@@ -86,7 +86,7 @@ func (b bucketFlags) restore(ctx context.Context, address string, o restore.Opti
 }
 
 // runStandby applies a backup until ctx is cancelled. Once the standby has data, it outlasts errors that
-// the bucket or a later base backup can resolve.
+// the bucket, a later base backup or a new key in the identity file can resolve.
 func (b bucketFlags) runStandby(ctx context.Context, address string, o restore.Options, out io.Writer) (err error) {
 	remote, err := b.open(ctx, address)
 	if err != nil {
@@ -108,10 +108,12 @@ func (b bucketFlags) runStandby(ctx context.Context, address string, o restore.O
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case err != nil && (status.Network == "" || !bucket.Unusable(err) && !errors.Is(err, messages.Unavailable)):
+		case err != nil && (status.Network == "" || !bucket.Unusable(err) && !bucket.WrongKey(err) && !errors.Is(err, messages.Unavailable)):
 			return err
 		case err != nil:
 			state, pause = fmt.Sprint("retrying after an error: ", err), standbyRetry
+		case status.Stopped != "":
+			state = "out of date, because " + status.Stopped
 		case status.Waiting:
 			state = "waiting for a new base backup"
 		}
@@ -123,6 +125,13 @@ func (b bucketFlags) runStandby(ctx context.Context, address string, o restore.O
 		case <-time.After(pause):
 		case <-ctx.Done():
 			return nil
+		}
+		if bucket.WrongKey(err) {
+			if keys, err := bucket.ReadIdentities(b.identity); err != nil {
+				fmt.Fprintln(os.Stderr, "warning:", err)
+			} else {
+				standby.SetKeys(keys)
+			}
 		}
 	}
 }

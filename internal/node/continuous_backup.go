@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -25,16 +26,23 @@ const kindBackupStatus = cluster.FirstFreeKind + 16
 // backup's destination or recipients change.
 func (n *Node) backUpContinuously(ctx context.Context) {
 	var since int64 // of the running writer's settings
+	var leaving sync.WaitGroup
+	defer leaving.Wait()
 	stop := func() {}
 	defer func() { stop() }()
 	for ctx.Err() == nil {
 		changed := n.changes.changed()
-		recorded, _ := see(n, model.Backup) // fails only during shutdown
+		recorded, err := see(n, model.Backup) // fails only during shutdown
+		to := recorded.GetTo()
 		if state := recorded.GetState(); state == messages.BackupHeld || state == messages.BackupSuperseded {
 			recorded = nil
 		}
 		if recorded.GetSince() != since {
+			w := n.archiver.Load()
 			stop()
+			if now := n.boundary.now(); err == nil && w != nil && w.Status().To != to {
+				leaving.Go(func() { w.Leave(ctx, now, to != "") })
+			}
 			if stop, since = func() {}, recorded.GetSince(); recorded != nil {
 				stop = n.startBackupWriter(ctx, recorded)
 			}

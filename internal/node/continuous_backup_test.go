@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/elasticcode/flow/internal/archive/bucket"
 	"github.com/elasticcode/flow/internal/archive/restore"
 	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
 	"github.com/elasticcode/flow/messages"
@@ -67,30 +69,48 @@ func TestNetworkBacksItselfUpUntilAStandbyIsPromoted(t *testing.T) {
 			})
 		}
 	}
-	createQueue(t, b.nodes[0], "first")
+	b.createEcho()
 	reports(messages.BackupCurrent)
 	_, err := b.client.Delete(ctx, messages.Kind_KIND_SECRET, "S3", true)
 	wantError(t, err, messages.Conflict, "continuous backup")
 
 	// A new key gets a new base, which the old key cannot read.
-	old := b.remote()
+	old, dir := b.remote(), t.TempDir()
+	_, err = b.follow(old, dir)
+	b.must(err)
 	b.key, err = age.GenerateX25519Identity() //nolint:staticcheck // age-keygen creates such keys
 	b.must(errors.Join(err, b.configure(&messages.Network{BackupRecipients: []string{b.key.Recipient().String()}}, "recipients")))
 	reports(messages.BackupCurrent)
 	_, err = old.Restore(ctx, restore.Options{Dir: t.TempDir()})
 	wantError(t, err, messages.Denied, "wrong key")
+	if _, err := b.follow(old, dir); !bucket.WrongKey(err) {
+		t.Errorf("with the old key, the standby returned %v", err)
+	}
 
-	dir := t.TempDir()
 	promoted, err := b.promote(b.remote(), restore.Options{Dir: dir})
 	b.must(err)
 	reports(messages.BackupSuperseded)
 	if info, err := b.client.Network(ctx); !info.GetPaused() || info.Backup.SupersededBy != promoted.Network {
 		t.Errorf("the old network reports %v: %v", info, err)
 	}
+	for i, n := range b.nodes {
+		b.until("the node not to be ready", func() bool { ready, _ := n.ready(); return !ready && n.replacedBy() == promoted.Network })
+		for method, request := range map[string]string{"Run": `{"socket": "echo", "data": "1"}`, "Submit": `{"socket": "echo", "data": "1"}`, "Publish": `{"queue": "first", "data": "1"}`} {
+			response, err := http.Post("http://"+b.addresses[i]+"/flow.v1.Tasks/"+method, "application/json", strings.NewReader(request))
+			b.must(err)
+			body, err := io.ReadAll(response.Body)
+			b.must(errors.Join(err, response.Body.Close()))
+			if response.StatusCode != http.StatusServiceUnavailable || !strings.Contains(string(body), promoted.Network) {
+				t.Errorf("%s returned %s: %s", method, response.Status, body)
+			}
+		}
+	}
 	_, err = b.client.Resume(ctx)
 	wantError(t, err, messages.Conflict, promoted.Network)
 	b.must(b.configure(&messages.Network{}, "to"))
 	_, err = b.client.Resume(ctx)
+	b.must(err)
+	_, err = b.client.Run(ctx, "echo", 1)
 	b.must(err)
 
 	successor := startOn(t, dir, "first")

@@ -35,6 +35,7 @@ import (
 type backedUp struct {
 	*world
 	store  *s3test.Server
+	prefix string
 	key    *age.X25519Identity
 	writer *continuous.Writer
 
@@ -44,7 +45,7 @@ type backedUp struct {
 }
 
 func newBackedUp(t *testing.T, nodes int) *backedUp {
-	b := &backedUp{store: s3test.Start(), recorded: &messages.BackupStatus{}}
+	b := &backedUp{store: s3test.Start(), prefix: "flow", recorded: &messages.BackupStatus{}}
 	t.Cleanup(b.store.Close)
 	b.world = readyWorld(t, nodes)
 	var err error
@@ -68,7 +69,7 @@ func (b *backedUp) open(prefix string) blob.Archive {
 }
 
 func (b *backedUp) remote() restore.Remote {
-	return restore.Remote{Store: b.open("flow"), Keys: bucket.Identities{b.key}}
+	return restore.Remote{Store: b.open(b.prefix), Keys: bucket.Identities{b.key}}
 }
 
 // newWriter returns the writer of a new leader.
@@ -76,7 +77,7 @@ func (b *backedUp) newWriter() *continuous.Writer {
 	n := b.nodes[0]
 	recipients, err := bucket.ParseRecipients([]string{b.key.Recipient().String()})
 	b.must(err)
-	to := continuous.Destination{Folder: bucket.FolderOf(b.open("flow"), n.network()), Recipients: recipients, Keep: 30 * time.Hour}
+	to := continuous.Destination{Folder: bucket.FolderOf(b.open(b.prefix), n.network()), Recipients: recipients, Keep: 30 * time.Hour}
 	now := func() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }
 	return continuous.New(continuous.Config{Now: now, Logger: n.log,
 		Destination: func(context.Context) (continuous.Destination, error) { return to, nil },
@@ -412,7 +413,7 @@ func TestOnlyOneStandbyIsPromoted(t *testing.T) {
 
 	// The address now selects the successor, but not a copy that was restored without a claim.
 	backUp := func(w *world, queue string) {
-		successor := &backedUp{world: w, store: b.store, key: b.key, recorded: &messages.BackupStatus{}}
+		successor := &backedUp{world: w, store: b.store, prefix: b.prefix, key: b.key, recorded: &messages.BackupStatus{}}
 		successor.writer = successor.newWriter()
 		successor.add(queue)
 	}

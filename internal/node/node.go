@@ -67,7 +67,8 @@ type Node struct {
 	demand   *demandLoop
 	rollback *rollback.Guard
 	archiver atomic.Pointer[continuous.Writer] // nil unless this node writes the continuous backup
-	trouble  atomic.Pointer[string]            // why this node must not lead; nil or empty: it may
+	replaced atomic.Pointer[replacement]
+	trouble  atomic.Pointer[string] // why this node must not lead; nil or empty: it may
 
 	paused    atomic.Bool // the network is, as this node's model has it
 	level     uint32      // the highest feature level that this node supports

@@ -21,7 +21,7 @@ import (
 func (n *Node) newAPI() *api.API {
 	return api.New(api.Config{Node: n.self.Node, Name: n.name, Version: messages.Version, Logger: n.log, Connections: n.boundary.conns, Ready: n.ready, Metrics: n.metrics.registry, SocketTotals: n.socketTotals, Demand: n.demandReport,
 		Backup: n.backup, Mounted: n.mounted(), CheckBlobStore: n.checkBlobStore, CheckBackup: n.checkBackup, QueryLeader: n.router.QueryLeader, Blobs: apiBlobs{n}, Hosts: append([]string{n.config.Bind, n.config.Advertise}, n.config.Hosts...), Pages: n.config.Pages, UI: n.config.UI, SQL: n.boundary.sql, Expressions: n.boundary.expressions, Traced: n.config.traced(), Access: n.access()},
-		n.router, localModel{n}, n.code.source, networkInfo{n})
+		fencedCluster{n.router, n.replacedBy}, localModel{n}, n.code.source, networkInfo{n})
 }
 
 // Readiness is what /readyz reports.
@@ -54,6 +54,9 @@ func (n *Node) ready() (bool, any) {
 		}
 		if waits, _ := see(n, awaitsFirstLevel); waits {
 			miss("the new network has not set its feature level yet")
+		}
+		if successor := n.replacedBy(); successor != "" {
+			miss("a standby has replaced this network, as network " + successor)
 		}
 		groups := n.groups(n.stopping, due)
 		for _, g := range groups {

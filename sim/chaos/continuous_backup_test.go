@@ -207,6 +207,15 @@ func TestOldPrimaryPausesAfterAStandbyIsPromoted(t *testing.T) {
 	store.SetOverride(nil)
 	l.backedUp()
 
+	// The standby outlasts a change of the key, and reads the new one from its file.
+	rotated := newBackupStore(t)
+	l.cli("update", "network", "flow", "--backup-recipient", rotated.recipient)
+	standbySays("wrong key")
+	succeeds(t, os.Truncate(log, 0))
+	succeeds(t, os.Rename(rotated.keyFile, store.keyFile))
+	standbySays("up to date")
+	l.backedUp()
+
 	l.w.Nodes[0].Kill()
 	succeeds(t, standby.Process.Signal(syscall.SIGTERM))
 	succeeds(t, standby.Wait())
@@ -214,6 +223,7 @@ func TestOldPrimaryPausesAfterAStandbyIsPromoted(t *testing.T) {
 	began := time.Now()
 	hasWords(t, typeIn(t, other, promote), " 2 calls")
 	t.Logf("the promotion took %v", time.Since(began))
+	hasWords(t, typeIn(t, other, store.command("flowcli backup ls s3://bucket/flow")), "was replaced by")
 	promoted := l.movedTo(other)
 	promoted.cli("network", "resume")
 	hasWords(t, promoted.cli("run", doSomething, "after"), "TEXT:after")
@@ -222,4 +232,5 @@ func TestOldPrimaryPausesAfterAStandbyIsPromoted(t *testing.T) {
 	l.until("the old primary to pause", 3*soon, func() bool { info, _ := l.c.Network(t.Context()); return info.GetPaused() })
 	hasWords(t, typeIn(t, l.w, "! flowcli network resume"), "a standby has replaced this network")
 	hasWords(t, typeIn(t, l.w, "flowcli status"), "a standby has replaced this network")
+	hasWords(t, typeIn(t, l.w, "! flowcli run --no-wait "+doSomething+" late"), "connect to the new network")
 }

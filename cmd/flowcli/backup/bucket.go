@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -32,6 +33,9 @@ func verifyBucket(ctx context.Context, env Env, address, identity string) (err e
 		return err
 	}
 	warnOfLostBlobs(env, v.Header)
+	if v.Stopped != "" {
+		env.Notef("warning: %s", v.Stopped)
+	}
 	gaps := []document.Object{}
 	for _, gap := range v.Gaps {
 		from, until := gap.From.UnixMicro(), max(gap.Until.UnixMicro(), 0)
@@ -46,4 +50,31 @@ func verifyBucket(ctx context.Context, env Env, address, identity string) (err e
 	_, err = fmt.Fprintf(env.Stdout(), "%s is valid: network %s from %s to %s, %s, %s\n", address, v.Header.Name, v.From.UTC().Format(time.RFC3339), v.Until.UTC().Format(time.RFC3339),
 		display.Counted(int64(v.Objects), "object"), display.Counted(v.Calls.Total, "call"))
 	return err
+}
+
+// listBucket lists the times to which a continuous backup can be restored, in a form that --at accepts.
+func listBucket(ctx context.Context, env Env, address string) error {
+	store, err := s3store.OpenWithEnvironment(ctx, address)
+	if err != nil {
+		return messages.Errorf(messages.Invalid, "list backups", "", "invalid address: %v", err)
+	}
+	periods, err := bucket.Periods(ctx, store)
+	if err != nil {
+		return err
+	}
+	var rows [][]string
+	documents := []document.Object{}
+	for _, p := range periods {
+		from, until, problem := bucket.Format(p.From), bucket.Format(p.Until), ""
+		if p.Problem != nil {
+			until, problem = "", p.Problem.Error()
+		}
+		documents = append(documents, document.Object{{Name: "object", Value: p.Key}, {Name: "network_id", Value: p.Network}, {Name: "from", Value: from}, {Name: "until", Value: document.OrNull(until)},
+			{Name: "recipients", Value: p.Recipients}, {Name: "ending", Value: document.OrNull(p.Ending)}, {Name: "problem", Value: document.OrNull(problem)}})
+		rows = append(rows, []string{from, until, p.Network, cmp.Or(problem, p.Ending)})
+	}
+	if env.Structured() {
+		return env.WriteList(documents, document.Object{{Name: "backups", Value: documents}})
+	}
+	return env.WriteTable([]string{"From", "Until", "Network ID", "Note"}, rows)
 }

@@ -61,17 +61,24 @@ func backupsIn(dir string) ([]backupFile, error) {
 // newLs returns the command that lists the backups in a directory.
 func newLs(env Env) *cobra.Command {
 	return &cobra.Command{
-		Use:   "ls DIR",
-		Short: "List the backups in a directory",
-		Long: `List the backups in a directory, newest first.
+		Use:   "ls DIR|URL",
+		Short: "List the backups in a directory or in S3",
+		Long: `List the backups in a directory or in S3, newest first.
+
+For an s3:// URL, each row is a base backup with the times that it can restore. No private
+key is needed. Credentials come from the AWS_* variables.
 
 Only the header of each backup is read. To check that a backup is complete, run
 "flowcli backup verify".`,
-		Example: "flowcli backup ls /backup/flow",
-		Args:    command.AtMostOne,
+		Example: `flowcli backup ls /backup/flow
+flowcli backup ls s3://bucket/flow`,
+		Args: command.AtMostOne,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "missing directory")
+			}
+			if strings.HasPrefix(args[0], "s3://") {
+				return listBucket(cmd.Context(), env, args[0])
 			}
 			found, err := backupsIn(args[0])
 			if err != nil {

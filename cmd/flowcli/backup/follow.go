@@ -76,6 +76,7 @@ func followOne(ctx context.Context, env Env, network *client.Client, dir string,
 		}
 		return errors.Join(err, os.Remove(log.Name()))
 	}
+	f.file = name
 	f.named.Store(true)
 	env.Notef("appending committed changes to %s every second", archive.LogOf(name))
 	if keep > 0 {
@@ -100,6 +101,9 @@ func keepFollowing(ctx context.Context, env Env, network *client.Client, f *foll
 		began, err := f.add(ctx, network, log)
 		if f.named.Load() {
 			f.blobs.Release()
+			if err == nil {
+				err = checkFiles(f.file, log)
+			}
 		}
 		switch {
 		case errors.Is(err, messages.Unavailable), errors.Is(err, messages.Deadline):
@@ -130,6 +134,23 @@ func keepFollowing(ctx context.Context, env Env, network *client.Client, f *foll
 	return nil
 }
 
+// checkFiles returns an error of kind Gone if a backup was deleted, or its open log was deleted or
+// replaced. Appending to such a log would still succeed.
+func checkFiles(backup string, log *os.File) error {
+	open, err := log.Stat()
+	if err != nil {
+		return err
+	}
+	named, err := os.Stat(archive.LogOf(backup))
+	if err == nil {
+		_, err = os.Stat(backup)
+	}
+	if errors.Is(err, os.ErrNotExist) || err == nil && named.Size() != open.Size() {
+		return messages.Errorf(messages.Gone, "continue backup", backup, "the file or its log was deleted or replaced")
+	}
+	return err
+}
+
 // follower tracks the last committed index in a backup's log, for each group.
 type follower struct {
 	network string // network ID
@@ -137,6 +158,7 @@ type follower struct {
 	open    bool // the log ends with entries that only the next chunk makes consistent
 	blobs   blobdir.Writer
 	named   atomic.Bool // the log has its final name, so pruning finds its blobs
+	file    string      // the full backup; set before named
 }
 
 // checkNetwork returns an error if a chunk comes from another network. A restored network may reuse the

@@ -2,6 +2,8 @@ package backup
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/archive"
@@ -38,5 +40,19 @@ func TestFollowedLogEndsConsistent(t *testing.T) {
 	}
 	if f.next[0] != 6 || f.next[1] != 7 {
 		t.Errorf("it goes on behind %v", f.next)
+	}
+}
+
+func TestFollowNoticesDeletedFiles(t *testing.T) {
+	backup := filepath.Join(t.TempDir(), "flow"+backupSuffix)
+	for _, deleted := range []string{backup, archive.LogOf(backup)} {
+		log, err := os.Create(archive.LogOf(backup))
+		if err = errors.Join(err, os.WriteFile(backup, nil, 0o600), checkFiles(backup, log), os.Remove(deleted)); err != nil {
+			t.Fatal(err)
+		}
+		if err := checkFiles(backup, log); !errors.Is(err, messages.Gone) {
+			t.Errorf("without %s: %v", deleted, err)
+		}
+		log.Close()
 	}
 }

@@ -30,7 +30,7 @@ func examineBackup(s *messages.BackupStatus, now time.Time) []Finding {
 		f.State, f.Fix = Warn, "wait until it is stored"
 	}
 	if s.GapFrom > 0 && (s.GapUntil == 0 || now.Sub(time.UnixMicro(s.GapUntil)) < recentGap) {
-		return []Finding{f, {"backup", Warn, netinfo.GapText(s.GapFrom, s.GapUntil), "the network closes a gap automatically; it follows a long outage of the bucket, or added partitions"}}
+		return []Finding{f, {"backup", Warn, netinfo.GapText(s.GapFrom, s.GapUntil), "the network closes a gap automatically; it follows a long outage of the bucket, deleted objects, or added partitions"}}
 	}
 	return []Finding{f}
 }

@@ -23,6 +23,25 @@ func (f Folder) Tail(ctx context.Context, first uint64) (numbers []uint64, last 
 	return numbers, last, err
 }
 
+// End returns the log's next number, and the header of its last object. The header is empty if that
+// object is unusable.
+func (f Folder) End(ctx context.Context) (next uint64, last Header, err error) {
+	bases, err := f.Bases(ctx)
+	if err != nil {
+		return 0, last, err
+	}
+	return f.EndFrom(ctx, max(Latest(bases, time.Time{}).Number, 1))
+}
+
+// EndFrom is like End for a caller who knows that the next number is at least first.
+func (f Folder) EndFrom(ctx context.Context, first uint64) (next uint64, last Header, err error) {
+	numbers, last, err := f.Tail(ctx, first-1)
+	if Unusable(err) {
+		last, err = Header{}, nil
+	}
+	return slices.Max(append(numbers, first-1)) + 1, last, err
+}
+
 // Latest returns the latest base that started by a time, or the latest of all if the time is zero.
 // Its number is 0 if there is none.
 func Latest(bases []Base, by time.Time) (latest Base) {
@@ -40,6 +59,19 @@ type candidate struct {
 	last Header // of its last readable object
 }
 
+// replaces reports whether c descends from a claimed network, or replaced it through a series of claims.
+func (c candidate) replaces(network string, successors map[string]string) bool {
+	if slices.Contains(c.last.Former, network) {
+		return true
+	}
+	for range len(successors) {
+		if network = successors[network]; c.Prefix == network+"/" {
+			return true
+		}
+	}
+	return false
+}
+
 // Choose returns the folder to restore from. The store holds either one network's objects, or a folder
 // for each network. Of several networks, Choose skips those that a promotion has replaced. It does not
 // guess between the others, because a restored copy can run next to its original.
@@ -50,6 +82,7 @@ func Choose(ctx context.Context, store blob.Archive, by time.Time) (Folder, erro
 	}
 	var found []candidate
 	var oldest int64
+	successors := map[string]string{}
 	for _, f := range all {
 		bases, err := f.Bases(ctx)
 		if err != nil {
@@ -58,19 +91,21 @@ func Choose(ctx context.Context, store blob.Archive, by time.Time) (Folder, erro
 		if len(bases) > 0 && (oldest == 0 || bases[0].Time < oldest) {
 			oldest = bases[0].Time
 		}
-		if Latest(bases, by).Number == 0 {
-			continue
-		}
 		c := candidate{Folder: f}
 		if len(all) > 1 {
-			if _, c.last, err = f.Tail(ctx, bases[len(bases)-1].Number-1); err != nil && !Unusable(err) {
+			if _, c.last, err = f.EndFrom(ctx, max(Latest(bases, time.Time{}).Number, 1)); err != nil {
 				return f, err
 			}
 		}
-		found = append(found, c)
+		if c.last.Kind == KindClaim {
+			successors[c.last.Network] = c.last.Successor
+		}
+		if Latest(bases, by).Number > 0 {
+			found = append(found, c)
+		}
 	}
 	current := slices.DeleteFunc(slices.Clone(found), func(c candidate) bool {
-		return c.last.Kind == KindClaim && slices.ContainsFunc(found, func(later candidate) bool { return slices.Contains(later.last.Former, c.last.Network) })
+		return c.last.Kind == KindClaim && slices.ContainsFunc(found, func(later candidate) bool { return later.replaces(c.last.Network, successors) })
 	})
 	switch {
 	case len(current) == 1:

@@ -29,6 +29,7 @@ const (
 	KindSegment Kind = "segment" // the log entries since the previous object's position
 	KindStart   Kind = "start"   // the entries before its position are lacking, so a restore needs a later base
 	KindClaim   Kind = "claim"   // another network has replaced this one
+	KindStop    Kind = "stop"    // the network no longer writes to this address
 )
 
 // Header is the part of an object that is not encrypted. Servers have no private key, so it holds all
@@ -38,6 +39,8 @@ type Header struct {
 	Key     string   `json:"key"` // within the network's folder
 	Network string   `json:"network,omitempty"`
 	Former  []string `json:"former,omitempty"` // see archive.Header
+	// Generation is set in bases and in the objects of the log.
+	Generation Generation `json:"generation,omitempty"`
 	// Time is when the object was started, in Unix microseconds.
 	Time int64 `json:"time,omitempty"`
 	// Position holds, for each group, the index after which the next segment starts.
@@ -47,6 +50,7 @@ type Header struct {
 	// Base is the latest base that was complete when the object was written.
 	Base       Base     `json:"base,omitzero"`
 	Successor  string   `json:"successor,omitempty"` // a claim's network ID
+	Moved      bool     `json:"moved,omitempty"`     // a stop's backup continues elsewhere
 	Recipients []string `json:"recipients,omitempty"`
 	// BlobCount is the number of Blobs, which follow the header's line.
 	BlobCount int `json:"blobs,omitempty"`

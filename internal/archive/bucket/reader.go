@@ -60,11 +60,18 @@ func (f Folder) Read(ctx context.Context, key string, keys Identities, use func(
 	return h, err
 }
 
+type keyError struct{ error }
+
+func (e keyError) Unwrap() error { return e.error }
+
+// WrongKey reports whether an error is about an object that is encrypted for other keys.
+func WrongKey(err error) bool { return errors.As(err, new(keyError)) }
+
 func decrypt(key string, h Header, in io.Reader, keys Identities, use func(io.Reader) error) error {
 	plain, err := age.Decrypt(in, keys...)
 	if err != nil && !keys.matches(h.Recipients) {
-		return messages.Errorf(messages.Denied, "read", key, "wrong key: the object is encrypted for %s", strings.Join(h.Recipients, " and ")).
-			WithHint("add a matching private key to the --identity file")
+		return keyError{messages.Errorf(messages.Denied, "read", key, "wrong key: the object is encrypted for %s", strings.Join(h.Recipients, " and ")).
+			WithHint("add a matching private key to the --identity file")}
 	}
 	if err != nil {
 		return Damaged(key, "it cannot be decrypted")

@@ -65,7 +65,10 @@ var errAbandoned = errors.New("the upload was abandoned")
 
 // Mark stores an object of the log that has only a header. It returns ErrTaken if the number is taken.
 func (f Folder) Mark(ctx context.Context, number uint64, h Header) error {
-	key := f.LogKey(number)
+	return f.createHeader(ctx, f.LogKey(number), h)
+}
+
+func (f Folder) createHeader(ctx context.Context, key string, h Header) error {
 	h.Key = f.relative(key)
 	header, err := h.encode()
 	if err != nil {

@@ -14,27 +14,42 @@ import (
 
 // outcome is the result of a job.
 type outcome struct {
-	base bucket.Base // empty if the job pruned
-	err  error
+	base       bucket.Base       // empty if the job pruned
+	generation bucket.Generation // of the base
+	incomplete bucket.Base       // set if the job found that the latest base has lost a blob
+	err        error
 }
 
 // startJob writes a base or prunes in the background, if either is due. The log continues meanwhile,
 // because a base can take longer than the nodes retain log entries.
 func (w *Writer) startJob(ctx context.Context, to Destination) {
 	now, job := w.Now(), make(chan outcome, 1)
+	latest, generation := w.base, w.last.Generation
 	switch {
 	case w.job != nil || now.Before(w.retryAt):
 		return
 	case !w.restorable() || w.last.Time-w.base.Time >= baseInterval.Microseconds():
 		w.recent.clear()
-		base, previous := bucket.Base{Number: w.next, Time: now.UnixMicro()}, w.base
-		go func() { job <- outcome{base, w.writeBase(ctx, to, base, previous)} }()
+		base := bucket.Base{Number: w.next, Time: now.UnixMicro()}
+		go func() {
+			job <- outcome{base: base, generation: generation, err: w.writeBase(ctx, to, generation, base, latest)}
+		}()
 	case !now.Before(w.pruneAt):
-		go func() { job <- outcome{err: prune(ctx, to.Folder, now.Add(-to.Keep))} }()
+		go func() { job <- checkAndPrune(ctx, to.Folder, latest, now.Add(-to.Keep)) }()
 	default:
 		return
 	}
 	w.job = job
+}
+
+func checkAndPrune(ctx context.Context, f bucket.Folder, latest bucket.Base, since time.Time) outcome {
+	switch lacks, err := lacksBlobs(ctx, f, latest); {
+	case err != nil:
+		return outcome{err: err}
+	case lacks:
+		return outcome{incomplete: latest}
+	}
+	return outcome{err: prune(ctx, f, since)}
 }
 
 // Wait waits until the running job, if any, has finished.
@@ -53,6 +68,9 @@ func (w *Writer) finish(done outcome) {
 		w.jobError, w.retryAt = fmt.Errorf("cannot write a base backup: %w", done.err), w.Now().Add(retryDelay)
 	case done.base.Number == 0:
 		w.pruneAt, w.synced = w.Now().Add(pruneInterval), false // this also finds deleted objects
+		w.incomplete = done.incomplete
+	case done.generation != w.last.Generation: // the log does not continue this base
+		w.synced = false
 	default:
 		w.base, w.broken, w.unrecorded, w.pruneAt = done.base, false, true, time.Time{}
 		s.BaseAt, s.Position = done.base.Time, max(s.Position, done.base.Time)
@@ -64,7 +82,7 @@ func (w *Writer) finish(done outcome) {
 }
 
 // writeBase runs concurrently with Step, so it must use only the Config.
-func (w *Writer) writeBase(ctx context.Context, to Destination, base, previous bucket.Base) error {
+func (w *Writer) writeBase(ctx context.Context, to Destination, generation bucket.Generation, base, previous bucket.Base) error {
 	stored, err := reusableBlobs(ctx, to, previous)
 	if err != nil {
 		return err
@@ -77,7 +95,7 @@ func (w *Writer) writeBase(ctx context.Context, to Destination, base, previous b
 	return to.Folder.Create(ctx, to.Folder.BaseKey(base), to.Recipients, func(object *bucket.Writer) error {
 		source.Sink = &sink{Destination: to, number: base.Number, has: func(h blob.Hash) bool { return stored[h] },
 			begin: func(h archive.Header, blobs []messages.Reference) error {
-				header := bucket.Header{Kind: bucket.KindBase, Network: h.Network, Former: h.Former, Time: h.Began}
+				header := bucket.Header{Kind: bucket.KindBase, Network: h.Network, Former: h.Former, Generation: generation, Time: h.Began}
 				for _, r := range blobs {
 					header.Blobs = append(header.Blobs, r.Hash)
 				}

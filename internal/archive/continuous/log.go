@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/google/uuid"
+
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/archive/backup"
 	"github.com/elasticcode/flow/internal/archive/bucket"
@@ -56,13 +58,13 @@ func (w *Writer) checkUnclaimed(ctx context.Context, f bucket.Folder) error {
 }
 
 func (w *Writer) header(kind bucket.Kind, h archive.Header, position []uint64) bucket.Header {
-	return bucket.Header{Kind: kind, Network: h.Network, Former: h.Former, Time: h.Began, Position: position, Start: w.last.Start, Base: w.base}
+	return bucket.Header{Kind: kind, Network: h.Network, Former: h.Former, Generation: w.last.Generation, Time: h.Began, Position: position, Start: w.last.Start, Base: w.base}
 }
 
 // restart continues the log from the given ends. It is useless until a later base is stored.
 func (w *Writer) restart(ctx context.Context, f bucket.Folder, h archive.Header, ends []uint64) error {
 	start := w.header(bucket.KindStart, h, ends)
-	start.Start = w.next
+	start.Start, start.Generation = w.next, bucket.Generation(uuid.NewString())
 	if err := f.Mark(ctx, w.next, start); err != nil {
 		return err
 	}

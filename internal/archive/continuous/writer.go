@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -25,6 +24,9 @@ const (
 	pruneInterval  = time.Hour
 	recordInterval = time.Minute      // between records of the position in the model
 	retryDelay     = 15 * time.Second // after a base or pruning has failed
+	checkInterval  = 30 * time.Second // between checks that the latest base exists
+
+	maxLeaveAttempts = 20
 )
 
 // Destination is where and how a backup is stored.
@@ -57,8 +59,12 @@ type Writer struct {
 	next   uint64        // the number of the log's next object
 	last   bucket.Header // of the log's last object; empty if it is unreadable
 	base   bucket.Base   // the latest one
-	broken bool          // an object after the base is missing
+	broken bool          // the base or an object after it is unusable
 	recent recentBlobs
+
+	folder     bucket.Folder // of the last step
+	checkedAt  time.Time     // when the base was last found
+	incomplete bucket.Base   // a base that has lost a blob
 
 	job      chan outcome // nil if no job is running
 	jobError error
@@ -109,10 +115,9 @@ func (w *Writer) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !w.synced {
-		if err := w.sync(ctx, to.Folder); err != nil {
-			return err
-		}
+	w.folder = to.Folder
+	if err := w.validate(ctx, to.Folder); err != nil {
+		return err
 	}
 	if w.last.Kind == bucket.KindClaim {
 		w.status.SupersededBy, w.unrecorded = w.last.Successor, true
@@ -125,30 +130,22 @@ func (w *Writer) write(ctx context.Context) error {
 	return nil
 }
 
-// sync finds the end of the log.
-func (w *Writer) sync(ctx context.Context, f bucket.Folder) error {
-	bases, err := f.Bases(ctx)
-	if err != nil {
-		return err
+// Leave records in the bucket that the network stopped writing to it at the given time. Run must have
+// returned. The bucket may have been abandoned because it is lost, so a failure is only logged.
+func (w *Writer) Leave(ctx context.Context, at time.Time, moved bool) {
+	if w.folder.Store == nil {
+		return
 	}
-	base := bucket.Latest(bases, time.Time{})
-	first := max(base.Number, 1)
-	numbers, last, err := f.Tail(ctx, first-1)
-	if bucket.Unusable(err) {
-		w.Logger.Warn("cannot continue the backup's log", "event", "backup_failed", "error", err)
-		last = bucket.Header{}
-	} else if err != nil {
-		return err
+	for attempt := 1; ; attempt++ {
+		err := w.folder.MarkStopped(ctx, at, moved)
+		if err == nil {
+			return
+		}
+		if attempt == maxLeaveAttempts || !wake.After(ctx, retryDelay) {
+			w.Logger.Warn("cannot mark the previous backup as stopped, so its standbys will not notice", "event", "backup_failed", "error", err)
+			return
+		}
 	}
-	next := first
-	if len(numbers) > 0 {
-		next = numbers[len(numbers)-1] + 1
-	}
-	present := slices.DeleteFunc(numbers, func(n uint64) bool { return n < first })
-	w.broken = uint64(len(present)) < next-first || last.Base.Number > base.Number
-	w.synced, w.next, w.last, w.base = true, next, last, base
-	w.recent.clear()
-	return nil
 }
 
 // restorable reports whether a restore reaches the end of the log with the current keys.
@@ -156,12 +153,16 @@ func (w *Writer) restorable() bool {
 	return w.status.BaseAt > 0 && w.base.Number > w.last.Start && !w.broken
 }
 
+func (w *Writer) openGap(from int64) {
+	w.status.GapFrom, w.status.GapUntil, w.unrecorded = from, 0, true
+	w.Logger.Warn("the backup has a gap until a new base backup is stored", "event", "backup_gap", "from", bucket.Format(from))
+}
+
 // report updates the status after a step, and records it if that is due.
 func (w *Writer) report(ctx context.Context, err error) {
 	s := w.status
 	if w.synced && !w.restorable() && s.Position > 0 && (s.GapFrom == 0 || s.GapUntil > 0) && s.SupersededBy == "" {
-		s.GapFrom, s.GapUntil, w.unrecorded = s.Position, 0, true
-		w.Logger.Warn("the backup has a gap until a new base backup is stored", "event", "backup_gap", "from", bucket.Format(s.GapFrom))
+		w.openGap(s.Position)
 	}
 	if w.unrecorded {
 		if failed := w.Record(ctx, s); failed != nil {

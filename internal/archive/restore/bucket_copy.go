@@ -34,6 +34,11 @@ type progress struct {
 	State    string         // the directory of the groups' states
 	Next     uint64         // the number of the next object of the log
 	Position int64          // the copy has everything that was acknowledged before this time
+
+	// Release a032240c did not save the following fields.
+	Generation bucket.Generation // of the base
+	Written    int64             // the time of the last applied segment; it differs from Position only if clocks do
+	Until      int64             // the requested time of an interrupted restore
 }
 
 // bucketCopy is a local copy of a network, which it builds from the objects in a bucket. Between objects,
@@ -81,8 +86,8 @@ func (c *bucketCopy) load(ctx context.Context, base bucket.Base) error {
 		return err
 	}
 	fresh := *c
-	fresh.self, fresh.b, fresh.gap = nil, nil, false
-	_, err = c.folder.Read(ctx, c.folder.BaseKey(base), c.Keys, func(from io.Reader) error {
+	fresh.self, fresh.b, fresh.gap, fresh.named = nil, nil, false, bucket.Base{}
+	object, err := c.folder.Read(ctx, c.folder.BaseKey(base), c.Keys, func(from io.Reader) error {
 		file, err := archive.NewReader(from)
 		if err != nil {
 			return err
@@ -103,6 +108,7 @@ func (c *bucketCopy) load(ctx context.Context, base bucket.Base) error {
 		}
 		return fresh.b.fit()
 	})
+	fresh.Generation = object.Generation
 	if err == nil && c.eager {
 		_, err = fresh.completeBlobs(ctx)
 	}
@@ -154,9 +160,12 @@ func (c *bucketCopy) until() int64 {
 // catchUp applies the log up to its end or the requested time. Where the log cannot be applied, it
 // continues with a later base if there is one.
 func (c *bucketCopy) catchUp(ctx context.Context) error {
+	if err := c.validate(ctx); err != nil {
+		return err
+	}
 	for {
 		failure := c.applyLog(ctx)
-		if !c.gap && !bucket.Unusable(failure) {
+		if !c.gap && !bucket.Unusable(failure) && !bucket.WrongKey(failure) {
 			return failure
 		}
 		bases, err := c.folder.Bases(ctx)
@@ -164,7 +173,7 @@ func (c *bucketCopy) catchUp(ctx context.Context) error {
 			return err
 		}
 		later := bucket.Latest(bases, c.options.At)
-		if later.Number <= c.Next {
+		if later.Number < c.Next || later.Number == c.Next && later.Time <= c.Position {
 			return withHint(failure, "to restore only the changes before this object, add --at %s", bucket.Format(c.Position))
 		}
 		if err := c.load(ctx, later); err != nil {
@@ -206,7 +215,7 @@ func (c *bucketCopy) applyLog(ctx context.Context) error {
 
 // apply applies the next segment.
 func (c *bucketCopy) apply(ctx context.Context, s segment) error {
-	if s.header.Network != c.Header.Network || len(s.header.Whole) == 0 {
+	if s.header.Network != c.Header.Network || len(s.header.Whole) == 0 || !s.object.Generation.Matches(c.Generation) {
 		return bucket.Damaged(c.folder.LogKey(s.number), "it belongs to a different backup")
 	}
 	for _, r := range s.blobs {
@@ -230,11 +239,17 @@ func (c *bucketCopy) apply(ctx context.Context, s segment) error {
 		return err
 	}
 	c.Next, c.Position, c.named = c.Next+1, max(c.Position, s.header.Began), s.object.Base
+	c.Written = s.object.Time
 	return nil
 }
 
-// checkEnd reports a gap at the end of the log, and a later base that is missing.
+// checkEnd reports a stop or a gap at the end of the log, and a later base that is missing.
 func (c *bucketCopy) checkEnd(ctx context.Context) error {
+	if stop, err := c.folder.Stopped(ctx, c.Position); err != nil {
+		return err
+	} else if stop.Kind != "" && stop.Time < c.until() {
+		c.warnf("%s, so later changes are not restored", stop.Ending())
+	}
 	if c.gap {
 		_, last, err := c.folder.Tail(ctx, c.Next)
 		if err != nil {

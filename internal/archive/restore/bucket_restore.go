@@ -2,17 +2,23 @@ package restore
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/google/uuid"
 
 	"github.com/elasticcode/flow/internal/archive/bucket"
 	"github.com/elasticcode/flow/internal/blob"
+	"github.com/elasticcode/flow/messages"
 )
 
-// Restore creates a data directory from a continuous backup. It writes nothing to the bucket. On
-// failure it leaves nothing behind.
+// Restore creates a data directory from a continuous backup. It writes nothing to the bucket. If the
+// bucket fails or ctx is cancelled after the base was loaded, the next Restore with the same options
+// resumes. Any other failure leaves nothing behind.
 func (r Remote) Restore(ctx context.Context, o Options) (restored Restored, err error) {
 	if err := checkEmpty(o.Dir); err != nil {
 		return restored, err
@@ -21,27 +27,48 @@ func (r Remote) Restore(ctx context.Context, o Options) (restored Restored, err 
 	if c.folder, err = bucket.Choose(ctx, r.Store, o.At); err != nil {
 		return restored, err
 	}
-	discard, err := clearWorkDir(o.Dir)
+	bases, err := c.folder.Bases(ctx)
 	if err != nil {
 		return restored, err
 	}
-	defer func() {
-		if err != nil {
-			_ = c.close() // its files are deleted
-			discard()
+	discard := func() { os.RemoveAll(c.root) }
+	if c.canResume(bases) {
+		// Without its progress, a restore that is killed starts again.
+		err = errors.Join(c.reopen(), os.Remove(filepath.Join(c.root, progressFile)), syncDir(c.root))
+	} else if discard, err = clearWorkDir(o.Dir); err == nil {
+		if err = c.openBlobs(); err == nil {
+			err = c.start(ctx)
 		}
-	}()
-	if err := c.openBlobs(); err != nil {
-		return restored, err
 	}
-	if err := c.start(ctx); err != nil {
-		return restored, err
+	if err == nil {
+		restored.LostBlobs, err = c.complete(ctx)
+		if interrupted := errors.Is(err, messages.Unavailable) || errors.Is(err, context.Canceled); interrupted && c.suspend() == nil {
+			return restored, fmt.Errorf("%w; run the same command again to resume", err)
+		}
 	}
-	if restored.LostBlobs, err = c.complete(ctx); err != nil {
-		return restored, err
+	if err == nil {
+		restored.Network = uuid.NewString()
+		restored, err = c.finish(restored)
 	}
-	restored.Network = uuid.NewString()
-	return c.finish(restored)
+	if err != nil {
+		_ = c.close() // its files are deleted
+		discard()
+	}
+	return restored, err
+}
+
+// suspend saves and closes an interrupted restore.
+func (c *bucketCopy) suspend() error {
+	c.standby, c.Until = true, c.until()
+	return errors.Join(c.save(), c.close())
+}
+
+// canResume reports whether the directory has an interrupted restore of one of the bases to the same time.
+func (c *bucketCopy) canResume(bases []bucket.Base) bool {
+	var p progress
+	saved, err := os.ReadFile(filepath.Join(c.root, progressFile))
+	return err == nil && json.Unmarshal(saved, &p) == nil && p.Until == c.until() &&
+		slices.ContainsFunc(bases, func(b bucket.Base) bool { return b.Time == p.Header.Began })
 }
 
 func (c *bucketCopy) openBlobs() (err error) {
@@ -54,7 +81,14 @@ func (c *bucketCopy) openBlobs() (err error) {
 
 // complete applies the rest of the log, and downloads the blobs.
 func (c *bucketCopy) complete(ctx context.Context) (LostBlobs, error) {
-	if err := c.catchUp(ctx); err != nil {
+	bases, err := c.folder.Bases(ctx)
+	if err == nil {
+		err = c.catchUp(ctx)
+	}
+	if latest := bucket.Latest(bases, c.options.At); err == nil && latest.Number > c.Next && latest.Time > c.Position { // the log was deleted
+		err = c.load(ctx, latest)
+	}
+	if err != nil {
 		return LostBlobs{}, err
 	}
 	if err := c.checkEnd(ctx); err != nil {

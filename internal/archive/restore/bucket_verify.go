@@ -25,7 +25,8 @@ type VerifiedRemote struct {
 	Verified              // of the latest time
 	From, Until time.Time // the range of times that can be restored
 	Gaps        []Gap
-	Stored      int // the number of objects that were read
+	Stopped     string // why the network no longer writes to this address, if it does not
+	Stored      int    // the number of objects that were read
 }
 
 // Gap is a period to which a backup cannot be restored. Until is zero if no base follows it.
@@ -57,7 +58,11 @@ func (r Remote) Verify(ctx context.Context, logger *slog.Logger) (v VerifiedRemo
 	if err := c.fetchRecorded(ctx, a.blobs); err != nil {
 		return v, err
 	}
-	v = VerifiedRemote{Verified: Verified{Header: c.Header, As: c.b.latest()}, From: time.UnixMicro(a.bases[0].Time), Until: time.UnixMicro(c.Position), Gaps: a.gaps, Stored: a.read}
+	stop, err := f.Stopped(ctx, c.Position)
+	if err != nil {
+		return v, err
+	}
+	v = VerifiedRemote{Verified: Verified{Header: c.Header, As: c.b.latest()}, From: time.UnixMicro(a.bases[0].Time), Until: time.UnixMicro(c.Position), Gaps: a.gaps, Stopped: stop.Ending(), Stored: a.read}
 	if v.Objects, err = c.b.show(func(messages.GroupID, kv.View) error { return nil }); err != nil {
 		return v, err
 	}

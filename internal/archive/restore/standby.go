@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -30,8 +31,6 @@ const (
 const (
 	saveInterval  = 10 * time.Second
 	sweepInterval = 10 * time.Minute
-	// maxClaims limits how often a promotion tries to take the next number before the primary does.
-	maxClaims = 100
 )
 
 // Standby is a copy of a network that keeps applying the network's backup, until it is promoted. It is
@@ -40,6 +39,7 @@ type Standby struct {
 	local        bucketCopy
 	lock         *os.File
 	saved, swept time.Time
+	refused      bool // the standby was created for a promotion that was refused
 }
 
 // OpenStandby opens or creates a standby in o.Dir. If r has no store, the standby must exist, and can
@@ -59,7 +59,7 @@ func (r Remote) OpenStandby(ctx context.Context, o Options) (_ *Standby, err err
 	} else if !locked {
 		return nil, messages.Errorf(messages.Conflict, "open standby", o.Dir, "the standby is still running (%s)", discovery.Holder(filepath.Join(c.root, lockFile))).WithHint("stop it first")
 	}
-	if err = c.reopen(); err == nil {
+	if err = errors.Join(c.reopen(), os.RemoveAll(filepath.Join(o.Dir, workDir))); err == nil {
 		err = c.locate(ctx)
 	}
 	if err != nil {
@@ -107,7 +107,22 @@ func (c *bucketCopy) locate(ctx context.Context) (err error) {
 	case c.State == "":
 		c.folder, err = bucket.Choose(ctx, c.Store, c.options.At)
 	default:
-		c.folder, err = bucket.Find(ctx, c.Store, c.Header.Network)
+		if c.folder, err = bucket.Find(ctx, c.Store, c.Header.Network); err == nil && !c.options.At.IsZero() {
+			err = c.locateEarlier(ctx)
+		}
+	}
+	return err
+}
+
+// locateEarlier selects a predecessor's folder, if the requested time is before the network's first base.
+func (c *bucketCopy) locateEarlier(ctx context.Context) error {
+	bases, err := c.folder.Bases(ctx)
+	if err != nil || bucket.Latest(bases, c.options.At).Number > 0 {
+		return err
+	}
+	earlier, err := bucket.Choose(ctx, c.Store, c.options.At)
+	if err == nil && slices.Contains(c.Header.Former, strings.TrimSuffix(earlier.Prefix, "/")) {
+		c.folder = earlier
 	}
 	return err
 }
@@ -158,6 +173,8 @@ func (s *Standby) Close() (err error) {
 	defer s.lock.Close()
 	c := &s.local
 	switch {
+	case s.refused:
+		return errors.Join(c.close(), os.RemoveAll(c.root))
 	case c.State == "" && !fileExists(filepath.Join(c.root, successorFile)):
 		return os.RemoveAll(c.root)
 	case c.b != nil && c.b.complete() == nil && c.options.At.IsZero():
@@ -176,14 +193,22 @@ type StandbyStatus struct {
 	Network  string    // the name; empty until a base is loaded
 	Position time.Time // the standby has everything that was acknowledged before this time
 	Waiting  bool      // the log has a gap, and the next base is not stored yet
+	Stopped  string    // why the network no longer writes to this address, if it does not
 	Warnings []string  // since the last update
 }
+
+// SetKeys replaces the private keys.
+func (s *Standby) SetKeys(keys bucket.Identities) { s.local.Keys = keys }
 
 // Update applies the objects that have appeared. After an error of kind Conflict, it cannot succeed.
 func (s *Standby) Update(ctx context.Context) (StandbyStatus, error) {
 	c := &s.local
+	var stop bucket.Header
 	err := s.update(ctx)
-	status := StandbyStatus{Network: c.Header.Name, Position: time.UnixMicro(c.Position), Waiting: c.gap, Warnings: c.warnings}
+	if err == nil {
+		stop, err = c.folder.Stopped(ctx, c.Position)
+	}
+	status := StandbyStatus{Network: c.Header.Name, Position: time.UnixMicro(c.Position), Waiting: c.gap, Stopped: stop.Ending(), Warnings: c.warnings}
 	c.warnings = nil
 	return status, err
 }
@@ -218,11 +243,6 @@ func (s *Standby) update(ctx context.Context) error {
 	return c.sweepBlobs()
 }
 
-func errClaimed(claim bucket.Header) error {
-	return messages.Errorf(messages.Conflict, "follow network", claim.Network, "a standby was already promoted at %s, as network %s", bucket.Format(claim.Time), claim.Successor).
-		WithHint("to follow the new network, start again with an empty directory; to restore the old one, omit --follow and --promote")
-}
-
 // Promote turns the standby into the data directory of a new network. First it claims the next number
 // of the log, which stops the old network's backup and pauses that network. Without a store, it uses
 // what the standby has, and claims nothing.
@@ -232,7 +252,9 @@ func (s *Standby) Promote(ctx context.Context) (r Restored, err error) {
 		return r, err
 	}
 	if c.Store != nil {
+		created := c.State == ""
 		r.LostBlobs, err = c.completeAndClaim(ctx, r.Network)
+		s.refused = created && errors.Is(err, messages.Conflict)
 	} else if err = c.b.fit(); err != nil {
 		err = messages.Errorf(messages.Conflict, "promote the standby", c.options.Dir, "the standby was killed while it applied an object, so it needs the bucket")
 	} else {
@@ -270,23 +292,4 @@ func (c *bucketCopy) completeAndClaim(ctx context.Context, successor string) (Lo
 		return LostBlobs{}, err
 	}
 	return c.complete(ctx)
-}
-
-func (c *bucketCopy) claimLog(ctx context.Context, successor string) (err error) {
-	for range maxClaims {
-		numbers, last, failed := c.folder.Tail(ctx, c.Next-1)
-		switch {
-		case failed != nil && !bucket.Unusable(failed):
-			return failed
-		case last.Kind == bucket.KindClaim && last.Successor == successor:
-			return nil
-		case last.Kind == bucket.KindClaim:
-			return errClaimed(last)
-		}
-		claim := bucket.Header{Kind: bucket.KindClaim, Network: c.Header.Network, Former: c.Header.Former, Time: c.options.now().UnixMicro(), Base: last.Base, Successor: successor}
-		if err = c.folder.Mark(ctx, slices.Max(append(numbers, c.Next-1))+1, claim); !errors.Is(err, bucket.ErrTaken) {
-			break
-		}
-	}
-	return err
 }

@@ -1,0 +1,147 @@
+package continuous
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/elasticcode/flow/internal/archive"
+	"github.com/elasticcode/flow/internal/archive/backup"
+	"github.com/elasticcode/flow/internal/archive/bucket"
+	"github.com/elasticcode/flow/internal/blob/s3store"
+	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
+)
+
+type emptySnapshot struct{}
+
+func (emptySnapshot) Entries(context.Context, func(raftstore.Entry) error) error { return nil }
+func (emptySnapshot) State(context.Context, io.Writer) error                     { return nil }
+func (emptySnapshot) Close()                                                     {}
+
+// fixture is the writer of a network that has only a log index and a clock.
+type fixture struct {
+	*Writer
+	t      *testing.T
+	server *s3test.Server
+	index  atomic.Uint64
+	micros atomic.Int64
+}
+
+func newFixture(t *testing.T) *fixture {
+	f := &fixture{t: t, server: s3test.Start()}
+	t.Cleanup(f.server.Close)
+	key, err := age.GenerateX25519Identity() //nolint:staticcheck // age-keygen creates such keys
+	if err != nil {
+		t.Fatal(err)
+	}
+	recipients, invalid := bucket.ParseRecipients([]string{key.Recipient().String()})
+	store, err := s3store.OpenArchive(t.Context(), f.server.Address("flow"), new(s3test.SecretKey))
+	if err = errors.Join(invalid, err); err != nil {
+		t.Fatal(err)
+	}
+	f.Writer = New(Config{Logger: slog.New(slog.DiscardHandler),
+		Now:    func() time.Time { return time.UnixMicro(f.micros.Add(1)) },
+		Record: func(context.Context, *messages.BackupStatus) error { return nil },
+		Destination: func(context.Context) (Destination, error) {
+			return Destination{bucket.FolderOf(store, "n"), recipients, baseInterval}, nil
+		},
+		Source: func(context.Context) (backup.Source, error) {
+			return backup.Source{Header: archive.Header{Network: "n", Groups: 1, Began: f.micros.Add(1)},
+				ReadIndex: func(context.Context, messages.GroupID) (uint64, error) { return f.index.Load(), nil },
+				Groups:    func(context.Context) (int, error) { return 1, nil },
+				Snapshot: func(context.Context, messages.GroupID, []uint64) (backup.Snapshot, error) {
+					return emptySnapshot{}, nil
+				}}, nil
+		}}, &messages.BackupStatus{Since: 1})
+	return f
+}
+
+// steps runs steps and their jobs. The network commits the given number of entries before each.
+func (f *fixture) steps(count int, entries uint64) {
+	for range count {
+		f.index.Add(entries)
+		f.Step(f.t.Context())
+		f.Wait()
+	}
+}
+
+func (f *fixture) reach() int64 {
+	all, err := bucket.Periods(f.t.Context(), f.folder.Store)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	if len(all) == 0 {
+		return 0
+	}
+	return all[0].Until
+}
+
+func (f *fixture) wantCurrent() {
+	f.t.Helper()
+	f.steps(3, 1)
+	if s := f.Status(); s.State != messages.BackupCurrent || s.Position != f.reach() || s.GapFrom > s.GapUntil {
+		f.t.Errorf("the bucket reaches %d, and the status is %v", f.reach(), s)
+	}
+}
+
+func TestDeletedObjectsAreReportedAndReplaced(t *testing.T) {
+	for deleted, delay := range map[string]time.Duration{"flow/": 0, "log/": 0, "log/000000000003": 0, "base/": checkInterval} {
+		for name, entries := range map[string]uint64{"idle ": 0, "busy ": 1} {
+			t.Run(name+deleted, func(t *testing.T) {
+				f := newFixture(t)
+				f.wantCurrent()
+				f.server.Remove(deleted)
+				f.micros.Add(delay.Microseconds())
+				left := f.reach()
+				f.steps(1, entries)
+				if s := f.Status(); s.State != messages.BackupStarting || s.Position != left || s.GapFrom != max(left, s.Since) {
+					t.Errorf("the bucket reached %d, and the status is %v", left, s)
+				}
+				f.wantCurrent()
+			})
+		}
+	}
+}
+
+func TestBaseFromBeforeTheBucketWasEmptiedDoesNotCount(t *testing.T) {
+	f, release := newFixture(t), make(chan struct{})
+	f.server.SetOverride(func(r *http.Request) int {
+		if r.Method == http.MethodPut && strings.Contains(r.URL.Path, "/base/") {
+			<-release
+		}
+		return 0
+	})
+	f.Step(t.Context())
+	f.server.Remove("")
+	f.index.Add(1)
+	f.Step(t.Context())
+	close(release)
+	f.Wait()
+	f.wantCurrent()
+	if bases := f.server.Keys("/base/"); len(bases) != 2 {
+		t.Errorf("the bases are %v, want a second one", bases)
+	}
+}
+
+func TestIntactBackupIsContinued(t *testing.T) {
+	f := newFixture(t)
+	for range 3 {
+		f.wantCurrent()
+		f.micros.Add(pruneInterval.Microseconds())
+		f.steps(3, 0)
+		f.Writer = New(f.Config, f.Status())
+	}
+	if bases := f.server.Keys("/base/"); len(bases) != 1 || f.Status().GapFrom != 0 {
+		t.Errorf("the bases are %v, and the status is %v", bases, f.Status())
+	}
+}
