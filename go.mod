@@ -27,6 +27,7 @@ require (
 	github.com/gofrs/flock v0.12.1
 	github.com/gomodule/redigo v1.9.3
 	github.com/google/btree v1.1.3
+	github.com/google/jsonschema-go v0.4.3
 	github.com/google/uuid v1.6.0
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/memberlist v0.6.0
@@ -70,7 +71,6 @@ require (
 
 require (
 	filippo.io/hpke v0.4.0 // indirect
-	github.com/google/jsonschema-go v0.4.3 // indirect
 	github.com/pierrec/lz4/v4 v4.1.34 // indirect
 	github.com/segmentio/asm v1.1.3 // indirect
 	github.com/segmentio/encoding v0.5.4 // indirect

@@ -50,6 +50,7 @@ type function struct {
 	name, socket, doc string
 	socketName        string
 	inputSchema       string
+	edition           uint32
 	kind              messages.FunctionKind
 	parameters        []*messages.Object
 	files             *uploader // set in the copy that serves a request
@@ -204,6 +205,7 @@ func read(view kv.View, path string, processor *messages.Object) *endpoint {
 		f := function{name: name, socket: o.Id, socketName: o.Name, kind: o.GetSocket().GetKind()}
 		if task, ok := model.TaskOf(view, o); ok {
 			f.doc, f.inputSchema = task.GetTask().GetDoc(), task.GetTask().GetInputSchema()
+			f.edition = task.GetTask().GetEdition()
 			for _, p := range model.TaskArguments(view, task.Id) {
 				if !model.GivenByWorker(p) {
 					f.parameters = append(f.parameters, p)

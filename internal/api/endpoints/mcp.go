@@ -43,7 +43,9 @@ func (s *Service) serveMCP(w http.ResponseWriter, r *http.Request, e *endpoint) 
 		Capabilities: &mcp.ServerCapabilities{Tools: &mcp.ToolCapabilities{}},
 		SetCacheable: func(_ context.Context, _ mcp.Request, c *mcp.Cacheable) { c.CacheScope = "private" },
 	})
-	(&toolbox{service: s, request: r, endpoint: e}).addTo(server)
+	tools := &toolbox{service: s, request: r, endpoint: e}
+	tools.addTo(server)
+	tools.trackSession(w)
 	mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return server }, &mcp.StreamableHTTPOptions{
 		Stateless:           true,
 		MaxRequestBodyBytes: maxMCPRequest,
@@ -57,6 +59,7 @@ type toolbox struct {
 	service  *Service
 	request  *http.Request
 	endpoint *endpoint
+	tags     []string // identify the request for a later cancellation
 }
 
 // notInToolName matches the characters that model providers reject in the name of a tool.
@@ -71,12 +74,12 @@ func (t *toolbox) addTo(server *mcp.Server) {
 			continue
 		}
 		taken[name], empty = true, false
-		tool := &mcp.Tool{Name: name, Description: f.doc, InputSchema: f.toolSchema()}
+		tool := &mcp.Tool{Name: name, Description: f.doc, InputSchema: f.toolSchema(), OutputSchema: f.outputSchema()}
 		if f.kind == messages.FunctionKind_FUNCTION_READONLY_METHOD {
 			tool.Annotations = &mcp.ToolAnnotations{ReadOnlyHint: true}
 		}
 		server.AddTool(tool, func(ctx context.Context, m *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
-			return t.run(ctx, m, f), nil
+			return conforming(t.run(ctx, m, f), tool.OutputSchema), nil
 		})
 	}
 	if empty {

@@ -49,7 +49,7 @@ func (t *toolbox) ask(method string, m, into proto.Message) *apiError {
 	return nil
 }
 
-// run submits a call and waits for it. The call continues if the client disconnects.
+// run submits a call and waits for it.
 func (t *toolbox) run(ctx context.Context, m *mcp.CallToolRequest, f function) *mcp.CallToolResult {
 	arguments, err := f.toolArguments(m.Params.Arguments)
 	if err != nil {
@@ -57,9 +57,10 @@ func (t *toolbox) run(ctx context.Context, m *mcp.CallToolRequest, f function) *
 	}
 	request, accepted := f.runRequest(arguments), new(messages.SubmitResponse)
 	request.Id = "mcp-" + rand.Text()
-	if err := t.ask("Tasks/Submit", request, accepted); err != nil {
+	if err := t.submit(f, request, accepted); err != nil {
 		return toolError(err)
 	}
+	defer t.cancelIfClosed(f, accepted.Id)
 	call := &messages.CallInfo{Id: accepted.Id, State: accepted.State}
 	if t.service.guard.May(t.request.Context(), messagesconnect.TasksResultProcedure, &messages.ResultRequest{Id: call.Id}) {
 		return t.await(ctx, m, call)
