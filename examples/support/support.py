@@ -1,4 +1,6 @@
-from elasticcode import continue_as_new, durable, event, this_call
+from contextlib import suppress
+
+from elasticcode import continue_as_new, durable, event
 from elasticcode.pydantic_ai import Durability
 from pydantic_ai import ModelMessagesTypeAdapter as Messages
 
@@ -16,6 +18,7 @@ async def chat(saved: str = "[]") -> object:
         history.extend(result.new_messages())
         return result.output
 
-    while not this_call().should_continue:
-        await event("message", reply=respond)
+    for _ in range(20):  # waking the chat replays at most this many messages
+        with suppress(Exception):  # the sender of the message receives the error
+            await event("message", reply=respond)
     return continue_as_new(Messages.dump_json(history).decode())

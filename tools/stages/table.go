@@ -67,7 +67,7 @@ var stages = []stage{
 	{name: "frameworks", suite: check, about: "Django, FastAPI and examples/shop", after: []string{"binaries", "python-env", "programs-env"},
 		each:   matching(pythonModules, frameworkPython) + `; echo test_projects.EveryFeature.test_django test_reproduce.Frameworks.test_django`,
 		script: `PATH+=:$ROOT/bin/env/programs/bin; export FLOW_TEST_FRAMEWORKS=1; ` + unittest(fullPython)},
-	{name: "agents", suite: check, about: "MCP and the adapters for AI agents", after: []string{"binaries", "python-env"},
+	{name: "agents", suite: check, about: "MCP and the adapters for AI agents", after: []string{"binaries", "python-env", "release-env"},
 		script: pytest + ` sdk/python/tests/agent_tests`},
 	{name: "example-tests", suite: check, about: "the tests of the example projects", after: []string{"binaries", "python-env"},
 		each:   `echo prices support`,

@@ -34,7 +34,7 @@ async def run(
     agent = copies.agent(starting_agent)
     options.update(run_config=copies.config(), session=copies.session(options.get("session")))
     _emit_input(input)
-    result = await Runner.run(agent, input, **options)
+    result = await _run(current, agent, input, options)
     options.pop("context", None)  # the state has it
     while result.interruptions:
         state = result.to_state()
@@ -44,8 +44,20 @@ async def run(
                 state.approve(call)
             else:
                 state.reject(call, rejection_message=why)
-                current.emit_result(call.call_id, why, error=True)
-        result = await Runner.run(agent, state, **options)
+                current.transcript.result(call.call_id, why, error=True)
+        result = await _run(current, agent, state, options)
+    if current.steps.version >= 3:
+        current.transcript.accept(item.raw_item for item in result.new_items)
+    return result
+
+
+async def _run(current: Run, agent: Agent[Any], input: Any, options: Mapping[str, Any]) -> RunResult:
+    try:
+        result = await Runner.run(agent, input, **options)
+    except Exception:
+        current.transcript.release(rejected=True)
+        raise
+    current.transcript.release()
     return result
 
 

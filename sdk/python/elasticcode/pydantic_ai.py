@@ -125,18 +125,18 @@ class Durability(durable_exec.BaseDurabilityCapability[Any]):
     # The hooks of a run
 
     async def before_model_request(self, ctx: Any, request_context: Any) -> Any:
-        if transcript := _transcript():
-            transcript.request(request_context.messages[-1])
+        if in_turn():
+            current_run.get().transcript.request(request_context.messages[-1])
         return await super().before_model_request(ctx, request_context)
 
     async def after_model_request(self, ctx: Any, *, request_context: Any, response: Any) -> Any:
-        if transcript := _transcript():
-            transcript.response(response)
+        if transcript := _transcript(outermost=False):
+            transcript.response(response, request_context)
         return response
 
     async def wrap_tool_execute(self, ctx: Any, *, call: Any, **others: Any) -> Any:
         executing = super().wrap_tool_execute(ctx, call=call, **others)
-        transcript = _transcript()
+        transcript = _transcript(outermost=False)
         return await (transcript.tool(call, executing) if transcript else executing)
 
     async def handle_deferred_tool_calls(self, ctx: Any, *, requests: Any) -> Any:
@@ -155,18 +155,33 @@ class _TurnScope(AbstractCapability[Any]):
     async def wrap_run(self, ctx: Any, *, handler: Any) -> Any:
         if not in_turn():
             return await handler()
-        running, run = execution("Durability"), Run()
+        running, run = execution("Durability"), Run(ctx.agent)
         token = current_run.set(run)
         try:
             # Synchronous instructions, validators and hooks run in the turn, which cannot use threads.
             with disable_threads(), durable_exec.replay_scope(is_replaying=lambda: running.replaying or running.loop.stopped is not None):
                 result = await handler()
+        except Exception:
+            if run.steps.version >= 3:
+                run.transcript.fail()
+            raise
         finally:
             current_run.reset(token)
+        run.transcript.release()
         for message in result.new_messages()[-1:]:  # such as the result of an output tool
             run.transcript.request(message)
         return result
 
+    async def after_model_request(self, ctx: Any, *, request_context: Any, response: Any) -> Any:
+        if transcript := _transcript(outermost=True):
+            transcript.response(response, request_context)
+        return response
 
-def _transcript() -> Transcript | None:
-    return current_run.get().transcript if in_turn() else None
+    async def wrap_tool_execute(self, ctx: Any, *, call: Any, args: Any, handler: Any, **_: Any) -> Any:
+        transcript = _transcript(outermost=True)
+        return await (transcript.tool(call, handler(args)) if transcript else handler(args))
+
+
+def _transcript(*, outermost: bool) -> Transcript | None:
+    """Returns the transcript to the capability that emits results. From version 3 on, other hooks can change them first."""
+    return current_run.get().transcript if in_turn() and (current_run.get().steps.version >= 3) == outermost else None

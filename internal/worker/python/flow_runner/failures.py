@@ -1,4 +1,4 @@
-"""Converts exceptions to failures."""
+"""Converts exceptions to failures. The adapters for agents add to them, as elasticcode._agents._errors describes."""
 
 from __future__ import annotations
 
@@ -37,16 +37,19 @@ def type_name(cls: type) -> str:
     return "%s.%s" % (cls.__module__, cls.__qualname__)
 
 
-def class_names(cls: type) -> bytes:
-    """Returns the names of a class and its bases, nearest first, one per line. `except` matches against them."""
-    classes = cls.__mro__[:-1]  # the last is object
-    return b"\n".join(type_name(c).encode("utf-8", "backslashreplace")[:200] for c in classes[: 1 + MAX_BASES])
+def class_names(error: BaseException) -> bytes:
+    """Returns the names of an exception's class and its bases, nearest first, one per line. `except` matches against them."""
+    names = [type_name(cls) for cls in type(error).__mro__[:-1]]  # the last is object
+    if "_flow_base" in vars(error):
+        names.insert(1, vars(error)["_flow_base"])
+    return b"\n".join(name.encode("utf-8", "backslashreplace")[:200] for name in names[: 1 + MAX_BASES])
 
 
 def retry_after(error: BaseException) -> bytes:
-    """Returns the delay of an elasticcode.Retry in milliseconds, or an empty value for other exceptions."""
+    """Returns the retry delay that an exception requests in milliseconds, or an empty value."""
     package = sys.modules.get("elasticcode.errors")
-    return b"%d" % error.milliseconds if package and isinstance(error, package.Retry) else b""
+    delay = error.milliseconds if package and isinstance(error, package.Retry) else vars(error).get("_flow_retry_after")
+    return b"%d" % delay if delay else b""
 
 
 def details(error: BaseException) -> bytes:
@@ -76,9 +79,10 @@ def attributes(error: BaseException) -> str:
     """Returns as many of an exception's public scalar attributes as fit, as JSON. It evaluates no properties."""
     slots = [name for name in BUILTIN_ATTRIBUTES if isinstance(getattr(type(error), name, None), MemberDescriptorType)]
     values = {name: getattr(error, name) for name in slots if getattr(error, name, None) is not None}
-    kept, size = {}, 0
+    added = vars(error).get("_flow_attributes", "")
+    kept, size = json.loads(added or "{}"), len(added)
     for name, value in {**values, **vars(error)}.items():
-        if isinstance(value, (str, int, float, type(None))) and isinstance(name, str) and not name.startswith("_"):
+        if isinstance(value, (str, int, float, type(None))) and isinstance(name, str) and not name.startswith("_") and name not in kept:
             try:
                 more = len(json.dumps({name: value}, allow_nan=False))
             except ValueError:
@@ -112,7 +116,7 @@ def remote_cause(error: BaseException) -> dict | None:
 
 
 def nested(error: BaseException, depth: int, brief: bool) -> dict:
-    own, *bases = class_names(type(error)).decode("utf-8", "ignore").split("\n")
+    own, *bases = class_names(error).decode("utf-8", "ignore").split("\n")
     if brief:
         return related(error, depth, brief, type=own, bases=bases)
     return related(error, depth, brief, type=own, bases=bases, message=bounded(str(error), 4096).decode(), args=arguments(error), attributes=attributes(error))
@@ -157,7 +161,7 @@ def failure(error: BaseException, max_traceback: int) -> tuple[bytes, bytes, byt
         text = "".join(traceback.format_exception(type(error), error, error.__traceback__))
     except Exception:
         text = ""
-    return class_names(type(error)), bounded(message, 4096), bounded(text, max_traceback)
+    return class_names(error), bounded(message, 4096), bounded(text, max_traceback)
 
 
 def described(error: BaseException) -> dict:

@@ -1,1 +1,1 @@
-"""What the adapters for agent frameworks share. It needs only the standard library."""
+"""What the adapters for agent frameworks share."""

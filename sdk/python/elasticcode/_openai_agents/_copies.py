@@ -5,17 +5,18 @@ from __future__ import annotations
 import copy
 import dataclasses
 import functools
-import inspect
 import weakref
 from types import SimpleNamespace
 from typing import Any
 
-from agents import Agent, GuardrailFunctionOutput, Model, OpenAIConversationsSession, RunContextWrapper, ToolGuardrailFunctionOutput, UserError
+from agents import Agent, Model, OpenAIConversationsSession, UserError
 from pydantic_core import to_jsonable_python
 
+from ._guardrails import step_guardrail
 from ._models import StepModel, StepProvider
 from ._run import Run
-from ._tools import step_server, step_tool
+from ._servers import step_server
+from ._tools import step_tool
 
 _SESSION_METHODS = ("get_items", "add_items", "pop_item", "clear_session", "run_compaction")
 
@@ -29,12 +30,14 @@ class Copies:
         config = self._run.config
         if config.sandbox is not None:
             raise UserError("a durable function cannot run an agent in a sandbox; run that agent inside a step")
+        self._run.note_guardrails(config, first=True)
         guardrails = {name: self._guardrails(getattr(config, name)) for name in ("input_guardrails", "output_guardrails")}
         return dataclasses.replace(config, model=self._model(config.model), model_provider=StepProvider(self._run), tracing_disabled=True, **guardrails)
 
     def agent(self, agent: Agent[Any]) -> Agent[Any]:
         agent = vars(agent).get("_flow_original", agent)  # as for the last_agent of an earlier run
         if id(agent) not in self._agents:
+            self._run.note_guardrails(agent, first=not self._agents)
             made = self._agents[id(agent)] = copy.copy(agent)
             vars(made).update(_flow_original=agent, tools=[self._with_guardrails(step_tool(self._run, tool)) for tool in agent.tools])
             made.model = self._model(agent.model)
@@ -68,23 +71,7 @@ class Copies:
         return made
 
     def _guardrails(self, guardrails: Any) -> Any:
-        return guardrails and [self._guardrail(each) for each in guardrails]
-
-    def _guardrail(self, guardrail: Any) -> Any:
-        name = guardrail.get_name()
-
-        async def check(first: Any, *others: Any) -> Any:
-            of_agent = isinstance(first, RunContextWrapper)  # a tool's guardrail has one argument, which contains the context
-
-            async def attempt(context: Any) -> Any:
-                originals = [vars(each).get("_flow_original", each) if isinstance(each, Agent) else each for each in others]
-                verdict = guardrail.guardrail_function(context if of_agent else dataclasses.replace(first, context=context), *originals)
-                return to_jsonable_python(vars(await verdict if inspect.isawaitable(verdict) else verdict), fallback=str)
-
-            fields, _ = await self._run.step_with_context(f"guardrail {name}", first if of_agent else first.context, attempt, self._run.tool_policy)
-            return (GuardrailFunctionOutput if of_agent else ToolGuardrailFunctionOutput)(**fields)
-
-        return dataclasses.replace(guardrail, guardrail_function=check, name=name)
+        return guardrails and [step_guardrail(self._run, each) for each in guardrails]
 
     def session(self, session: Any) -> Any:
         if session is None:

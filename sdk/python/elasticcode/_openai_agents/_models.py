@@ -3,16 +3,32 @@
 from __future__ import annotations
 
 import contextlib
+import random
+from types import SimpleNamespace
 from typing import Any, NoReturn
 
-from agents import Model, ModelBehaviorError, ModelProvider, ModelResponse, ModelTracing, Usage, UserError
-from agents.models.fake_id import normalize_response_id
+from agents import AgentsException, HostedMCPTool, Model, ModelProvider, ModelResponse, ModelTracing, UserError
+from agents.run_internal import model_retry
 from openai.types.responses import Response
 
-from .._agents import _conversation
+from .._agents import _streams
+from .._agents._steps import in_turn
+from ..call import execution
+from ..errors import RemoteError
+from . import _streaming
 from ._run import USAGE, Run
 
 _FIELDS = ("response_id", "request_id", "raw_usage", "checkpoint_reason", "end_turn")  # of a ModelResponse
+
+
+def _jitter() -> float:
+    if in_turn() and (running := execution("an agent")).version >= 3:
+        return random.Random(running.derive(b"jitter")).random()
+    return random.random()
+
+
+# The runner sleeps between its retries in the function, so a replay must draw the same delay.
+vars(model_retry)["random"] = SimpleNamespace(random=_jitter)
 
 
 class StepProvider(ModelProvider):
@@ -42,59 +58,38 @@ class StepModel(Model):
         run = self._run
         tracing = ModelTracing.DISABLED if run.config.tracing_disabled else ModelTracing.ENABLED if run.config.trace_include_sensitive_data else ModelTracing.ENABLED_WITHOUT_DATA
         arguments = (system_instructions, input, model_settings, tools, output_schema, handoffs, tracing)
-        for item in [] if isinstance(input, str) else input:  # the results of handoffs, and of tools that a guardrail has stopped
-            if isinstance(item, dict) and item.get("type") == "function_call_output" and item["call_id"] in run.unanswered:
-                run.emit_result(item["call_id"], str(item["output"]))
+        run.transcript.accept([] if isinstance(input, str) else input)
+        guarded = run.checks_input or run.checks_output
+        has_effects = bool(others.get("conversation_id")) or any(isinstance(tool, HostedMCPTool) for tool in tools)
 
         async def request() -> dict[str, Any]:
-            if run.stream:
+            if run.stream and not guarded:
                 with contextlib.suppress(NotImplementedError):
-                    return await _streamed(self._wrapped.stream_response(*arguments, **others))
-            response = await self._wrapped.get_response(*arguments, **others)
-            return _encoded(response.output, response.usage, **{name: getattr(response, name) for name in _FIELDS})
+                    return _encoded(await self._streamed(arguments, others, has_effects))
+            return _encoded(await self._wrapped.get_response(*arguments, **others))
 
-        stored, step = await run.step("model request", request, run.model_policy)
+        try:
+            stored, step = await run.step("model request", request, run.model_policy, of_model=True)
+        except RemoteError as error:
+            if usage := error.attributes.get("_usage"):
+                vars(error)["_terminal_usage"] = USAGE.validate_python(usage)
+            raise
         # Like OpenAI's client, this does not validate. Providers omit fields, and add kinds of items.
         output = Response.construct(output=stored["output"]).output
         response = ModelResponse._from_provider_output(output=output, usage=USAGE.validate_python(stored["usage"]), **{name: stored.get(name) for name in _FIELDS})
-        self._emit(response, step)
+        run.checks_input = False
+        run.transcript.response(response, step, self._name, hold=guarded)
         return response
 
-    def _emit(self, response: Any, step: str) -> None:
-        parts = []
-        for item in response.output:
-            if item.type == "message":
-                parts += [_conversation.text(getattr(each, "text", None) or getattr(each, "refusal", None) or "") for each in item.content]
-            elif item.type == "reasoning":
-                parts += [_conversation.text(each.text, "thinking") for each in item.summary or ()]
-            elif item.type in ("function_call", "custom_tool_call"):
-                parts.append(_conversation.tool_call(item.call_id, item.name, item.arguments if item.type == "function_call" else item.input))
-                self._run.unanswered[item.call_id] = item.name
-        _conversation.emit_message("assistant", parts, step=step, model=self._name, tokens=(response.usage.input_tokens, response.usage.output_tokens))
+    async def _streamed(self, arguments: tuple[Any, ...], others: dict[str, Any], has_effects: bool) -> Any:
+        model = self._wrapped
+        if self._run.steps.version < 3 or not hasattr(model, "_fetch_response"):  # only the SDK's clients of providers have it
+            return await _streaming.response_of(model.stream_response(*arguments, **others))
+        final = (Exception if has_effects else AgentsException,)
+        return await _streams.respond(self._name, lambda: _streaming.complete_response(model, *arguments, **others), lambda: model.get_response(*arguments, **others), final)
 
 
-async def _streamed(events: Any) -> dict[str, Any]:
-    """Emits the text of a streamed response, and returns the encoded response."""
-    last, items = None, []
-    with _conversation.Deltas() as deltas:
-        async for event in events:
-            if event.type == "response.output_text.delta":
-                deltas.add(event.delta)
-            elif event.type == "response.output_item.done":
-                items.append(event.item)
-            elif event.type in ("response.completed", "response.incomplete", "response.failed", "error"):
-                last = event
-    decision = {name: getattr(getattr(last, "_agents_control", None), name, None) for name in ("checkpoint_reason", "end_turn")}
-    if last is None or last.type != "response.completed" and not decision["checkpoint_reason"]:
-        raise ModelBehaviorError(f"the model's stream ended without a complete response: {last!r:.1000}")
-    response, usage = last.response, Usage(requests=1)
-    if response.usage is not None:
-        usage = Usage(requests=1, **{name: getattr(response.usage, name, None) or 0 for name in ("input_tokens", "output_tokens", "total_tokens")})
-        usage.input_tokens_details = response.usage.input_tokens_details or usage.input_tokens_details
-        usage.output_tokens_details = response.usage.output_tokens_details or usage.output_tokens_details
-    return _encoded(response.output or items, usage, response_id=normalize_response_id(response.id), request_id=getattr(response, "_request_id", None), **decision)
-
-
-def _encoded(output: Any, usage: Usage, **fields: Any) -> dict[str, Any]:
-    items = [item if isinstance(item, dict) else item.model_dump(mode="json", by_alias=True, exclude_unset=True, warnings=False) for item in output]
-    return {"output": items, "usage": USAGE.dump_python(usage, mode="json", warnings=False), **{name: value for name, value in fields.items() if value is not None}}
+def _encoded(response: Any) -> dict[str, Any]:
+    items = [item if isinstance(item, dict) else item.model_dump(mode="json", by_alias=True, exclude_unset=True, warnings=False) for item in response._ordered_output()]
+    fields = {name: value for name in _FIELDS if (value := getattr(response, name)) is not None}
+    return {"output": items, "usage": USAGE.dump_python(response.usage, mode="json", warnings=False), **fields}

@@ -1,27 +1,32 @@
-"""Runs tools and the requests to MCP servers as steps."""
+"""Runs tools as steps."""
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import copy
 import functools
 import inspect
 import json
-from collections.abc import AsyncIterator
-from typing import Any
-from weakref import WeakKeyDictionary
+from typing import Any, Union
 
 import agents
 from agents import FunctionTool, ModelBehaviorError, UserError
+from agents.tool import set_function_tool_failure_error_function
 from pydantic_core import to_jsonable_python
 
+from .._agents import _results
 from .._agents._steps import without_retries_of
+from .._values import _edition
 from ..errors import RemoteError
+from . import _guardrails
 from ._run import Run
 
 _CONTENT = (agents.ToolOutputText, agents.ToolOutputImage, agents.ToolOutputFileContent)
-_locks: WeakKeyDictionary[Any, asyncio.Lock] = WeakKeyDictionary()  # of the MCP servers that steps connect
+_Content = Union[agents.ToolOutputText, agents.ToolOutputImage, agents.ToolOutputFileContent]
+
+
+class ToolResultError(UserError):
+    """Storing a tool's result would change it."""
 
 
 def step_tool(run: Run, tool: Any) -> Any:
@@ -43,19 +48,52 @@ def step_tool(run: Run, tool: Any) -> Any:
         async def attempt(own: Any) -> Any:
             with agents.function_span(tool.name):
                 output = invoke(own, arguments)
-                return _storable(await output if inspect.isawaitable(output) else output, tool)
+                output = await output if inspect.isawaitable(output) else output
+            return await _stored(run, tool, own, output) if run.steps.version >= 3 else _storable(output, tool)
 
         id = getattr(context, "tool_call_id", "")
+        guarded = run.checks_output or run.steps.version >= 3 and bool(getattr(tool, "tool_output_guardrails", None))
+        run.transcript.release()
         try:
             output, step = await run.step_with_context(f"tool {tool.name}", context, attempt, policy)
         except RemoteError as error:
-            run.emit_result(id, f"{error.type}: {error}", step=error.call, error=True)
+            run.transcript.result(id, f"{error.type}: {error}", step=error.call, error=True, hold=guarded)
+            if isinstance(error, ToolResultError):  # if the model saw an error, it might call the tool again
+                set_function_tool_failure_error_function(wrapped, None)
             raise
-        run.emit_result(id, str(output), step=step)
+        if run.steps.version >= 3:
+            run.verdicts[id] = list(output.get("verdicts", ()))
+            output = _results.load(output["typed"], _annotation(tool, output["content"])) if "typed" in output else output.get("value")
+        run.transcript.result(id, str(output), step=step, hold=guarded)
         return output
 
     setattr(owner, attribute, invoke_in_step)
     return wrapped
+
+
+async def _stored(run: Run, tool: Any, context: Any, output: Any) -> dict[str, Any]:
+    data = _storable(output, tool)
+    if not (run.steps.keeps_types or _edition.warns()) or _results.is_same(output, data):
+        return {"value": data}
+    if not run.steps.keeps_types:
+        _results.warn(tool.name)
+        return {"value": data}
+    for content in (False, True):
+        if typed := _results.dump(output, _annotation(tool, content)):
+            return {"typed": typed, "content": content}
+    if verdicts := await _guardrails.rejection(tool, context, output):  # then the function does not need the output
+        return {"verdicts": verdicts}
+    raise ToolResultError(_results.refusal(tool.name, output))
+
+
+def _annotation(tool: Any, content: bool) -> Any:
+    """Returns the type of a tool's output. The SDK's own classes for content need no annotation."""
+    if content:
+        return Union[_Content, list[_Content]]
+    declared = getattr(tool, "_output_type_adapter", None)
+    if declared is not None:
+        return declared._type
+    return getattr(getattr(tool, "_agent_instance", None), "output_type", None) or _results.annotation_of(getattr(tool, "__wrapped__", None))
 
 
 def _storable(output: Any, tool: Any) -> Any:
@@ -67,41 +105,3 @@ def _storable(output: Any, tool: Any) -> Any:
         if str(data := json.loads(json.dumps(output))) == str(output):
             return data
     return str(output)
-
-
-def step_server(run: Run, server: Any) -> Any:
-    """Returns a copy of an MCP server that lists its tools in a step. The caller must pass them to step_tool()."""
-    from mcp.types import Tool  # slow to import
-
-    wrapped = copy.copy(server)
-    listed: list[Any] = []
-
-    async def list_tools(*args: Any, **kwargs: Any) -> list[Any]:
-        async def attempt() -> Any:
-            async with _connected(server):
-                return [tool.model_dump(mode="json", by_alias=True, exclude_none=True) for tool in await server.list_tools(*args, **kwargs)]
-
-        if not (listed and getattr(server, "cache_tools_list", False) and not callable(getattr(server, "tool_filter", None))):
-            listed[:] = (await run.step("list MCP tools", attempt, run.tool_policy))[0]
-        return [Tool.model_validate(tool) for tool in listed]
-
-    async def call_tool(*args: Any, **kwargs: Any) -> Any:
-        async with _connected(server):
-            return await server.call_tool(*args, **kwargs)
-
-    wrapped.list_tools, wrapped.call_tool = list_tools, call_tool
-    return wrapped
-
-
-@contextlib.asynccontextmanager
-async def _connected(server: Any) -> AsyncIterator[None]:
-    """Connects a server for one step, unless the worker has connected it."""
-    async with _locks.setdefault(server, asyncio.Lock()):
-        if getattr(server, "session", None) is None:
-            await server.connect()
-            try:
-                yield
-            finally:
-                await server.cleanup()
-            return
-    yield

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import copy
-import dataclasses
 from collections.abc import Awaitable
 from contextvars import ContextVar
 from typing import Any, Callable
 
 from opentelemetry import context as tracing
-from pydantic_ai import RunUsage, durable_exec
+from pydantic_ai import RunUsage, _utils, durable_exec
 
+from .._agents import _threads
 from .._agents._steps import Steps, in_turn
 from ..call import this_call
-from ._streaming import emits_deltas
+from ._streaming import emits_deltas, repeats_streams
+from ._tools import ToolCall, ToolOperation
 from ._transcript import Transcript
 
 # Their default names contain the model's ID, which is not the same in a replay for every model.
@@ -24,14 +25,18 @@ _MODEL_OPERATIONS = {
     durable_exec.ModelCancelSuspendedResponseId: "cancel response",
 }
 
+# Synchronous tools run in anyio's threads, which a cancellation of asyncio abandons.
+_run_sync = vars(_utils)["run_sync"]
+vars(_utils)["run_sync"] = lambda function, *args, **options: _run_sync(_threads.tracked(function), *args, **options)
+
 
 class Run:
     """One run of an agent in a durable function."""
 
-    def __init__(self) -> None:
+    def __init__(self, agent: Any = None) -> None:
         outer = current_run.get(None)  # if a hook runs another agent, the framework's variables are set already
-        self.steps: Steps = Steps() if outer is None else outer.steps
-        self.transcript = Transcript()
+        self.steps: Steps = Steps([_utils._thread_executor]) if outer is None else outer.steps
+        self.transcript = Transcript(checks_output=self.steps.version >= 3 and bool(getattr(agent, "_output_validators", None)))
 
 
 current_run: ContextVar[Run] = ContextVar("current_run")
@@ -47,7 +52,7 @@ class Backend(durable_exec.JournalCallableOperationBackend[Any]):
 
     def bind(self, operation: Any) -> Any:
         if isinstance(operation.operation_id, durable_exec.ToolsetCallToolId):
-            return _ToolOperation(super().bind(dataclasses.replace(operation, cache_identity=_Parameters())))
+            return ToolOperation(operation, super().bind)
         return super().bind(operation)
 
     async def execute(self, *, operation_id: Any, name: str, body: Callable[[], Awaitable[object]], cache_key: tuple[Any, ...], config: Any) -> object:
@@ -58,47 +63,33 @@ class Backend(durable_exec.JournalCallableOperationBackend[Any]):
 
         async def attempt() -> object:
             tracing.attach(span)  # the step has a context of its own, so there is nothing to restore
-            emits_deltas.set(is_request and self._stream)
+            emits_deltas.set(is_request and self._stream and not run.transcript.checks_output)
+            repeats_streams.set(run.steps.version >= 3)
             return await body()
 
         if isinstance(operation_id, durable_exec.ToolsetCallToolId):
             return await self._call_tool(run, cache_key[0], attempt, config)
         if type(operation_id) in _MODEL_OPERATIONS:
             name = f"{self._agent}: {_MODEL_OPERATIONS[type(operation_id)]}"
-        value, step = await run.steps.run(name, attempt, config)
+        value, step = await run.steps.run(name, attempt, config, of_model=type(operation_id) in _MODEL_OPERATIONS)
         if is_request:
             run.transcript.model_step = step
         return value
 
-    async def _call_tool(self, run: Run, call: Any, attempt: Callable[[], Awaitable[object]], policy: Any) -> object:
+    async def _call_tool(self, run: Run, call: ToolCall, attempt: Callable[[], Awaitable[object]], policy: Any) -> object:
         """Stores the usage of an agent inside the tool with the result. A replay would skip a direct change."""
-        total = call.ctx.usage
+        ctx, call.keeps_type = call.params.ctx, run.steps.keeps_types
+        total = ctx.usage
 
         async def counted() -> dict[str, Any]:
             before = copy.deepcopy(total)
-            call.ctx.usage = copy.deepcopy(total)
-            result = await attempt()
-            added = call.ctx.usage - before
-            return {"result": result, **({"usage": durable_exec.JSON_CODEC.dump(RunUsage, added)} if added.has_values() else {})}
+            ctx.usage = copy.deepcopy(total)
+            outcome = {"result": await attempt(), **({"typed": call.typed} if call.typed else {})}
+            added = ctx.usage - before
+            return {**outcome, **({"usage": durable_exec.JSON_CODEC.dump(RunUsage, added)} if added.has_values() else {})}
 
-        outcome, run.transcript.tool_steps[call.ctx.tool_call_id] = await run.steps.run(f"{self._agent}: tool {call.name}", counted, policy)
+        outcome, run.transcript.tool_steps[ctx.tool_call_id] = await run.steps.run(f"{self._agent}: tool {call.params.name}", counted, policy)
         if "usage" in outcome:
             total.incr(durable_exec.JSON_CODEC.load(RunUsage, outcome["usage"]))
+        call.typed = outcome.get("typed")
         return outcome["result"]
-
-
-class _Parameters:
-    """Passes a tool call's parameters to execute(), as its cache key."""
-
-    def project(self, params: Any) -> tuple[Any, ...]:
-        return (params,)
-
-
-class _ToolOperation:
-    """Gives each tool call a RunContext that its step may change."""
-
-    def __init__(self, bound: Any) -> None:
-        self._bound, self.operation = bound, bound.operation
-
-    async def __call__(self, params: Any, *, config: object = None) -> Any:
-        return await self._bound(dataclasses.replace(params, ctx=copy.copy(params.ctx)), config=config)

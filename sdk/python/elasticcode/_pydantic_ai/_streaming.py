@@ -6,15 +6,17 @@ from collections.abc import AsyncIterable, AsyncIterator
 from contextvars import ContextVar
 from typing import Any
 
-from pydantic_ai import PartDeltaEvent, PartStartEvent, TextPart, TextPartDelta
+from pydantic_ai import PartDeltaEvent, PartStartEvent, TextPart, TextPartDelta, UserError
 from pydantic_ai.models import Model
 from pydantic_ai.models.fallback import FallbackModel
 from pydantic_ai.models.wrapper import WrapperModel
 
+from .._agents import _streams
 from .._agents._conversation import Deltas
 
 # It is true only in a model step. An agent inside a tool is not part of the conversation.
 emits_deltas: ContextVar[bool] = ContextVar("emits_deltas", default=False)
+repeats_streams: ContextVar[bool] = ContextVar("repeats_streams", default=False)  # from version 3 of the replay rules
 
 
 async def with_deltas(events: AsyncIterable[Any]) -> AsyncIterator[Any]:
@@ -37,7 +39,25 @@ def streaming(model: Model) -> Model | None:
 
 class _Streaming(WrapperModel):
     async def request(self, messages: Any, model_settings: Any, model_request_parameters: Any) -> Any:
-        async with self.wrapped.request_stream(messages, model_settings, model_request_parameters) as stream:
-            async for _ in with_deltas(stream):
-                pass
-        return stream.get()
+        model, arguments = self.wrapped, (messages, model_settings, model_request_parameters)
+        checked = repeats_streams.get() and model.provider is not None  # scripted models report no finish reason
+
+        async def streamed() -> Any:
+            async with model.request_stream(*arguments) as stream:
+                async for _ in with_deltas(stream):
+                    pass
+            response = stream.get()
+            if checked and not _is_complete(stream, response):
+                raise _streams.IncompleteStream
+            return response
+
+        if not checked:
+            return await streamed()
+        has_effects = "openai_conversation_id" in (model_settings or {}) or any(tool.kind == "mcp_server" for tool in model_request_parameters.native_tools)
+        return await _streams.respond(model.model_name, streamed, lambda: model.request(*arguments), (Exception if has_effects else UserError,))
+
+
+def _is_complete(stream: Any, response: Any) -> bool:
+    if hasattr(stream, "_has_finish_reason"):  # for Chat Completions, the framework fills in a missing one
+        return stream._has_finish_reason
+    return response.finish_reason is not None or "finish_reason" in (response.provider_details or {}) or response.state == "suspended"

@@ -227,7 +227,7 @@ def _attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]
     except Rejected as error:
         scheduler.fail(call, failure_of(error))
     except Exception as error:
-        _retry_or_fail(scheduler, call, failure_of(error), error.milliseconds if isinstance(error, Retry) else 0)
+        _retry_or_fail(scheduler, call, failure_of(error), error.milliseconds if isinstance(error, Retry) else vars(error).get("_flow_retry_after", 0))
     return None
 
 

@@ -34,7 +34,10 @@ def _describe(error: BaseException, depth: int = 4) -> dict[str, Any]:
         **vars(error),
     }
     scalars = {name: value for name, value in values.items() if not name.startswith("_") and isinstance(value, (str, int, float, type(None)))}
+    scalars.update(json.loads(values.get("_flow_attributes", "{}")))  # see _agents._errors
     failure: dict[str, Any] = {"type": type_name(type(error)), "message": str(error), "bases": [type_name(c) for c in type(error).__mro__[1:-1]], "attributes": json.dumps(scalars)}
+    if "_flow_base" in values:
+        failure["bases"].insert(0, values["_flow_base"])
     with contextlib.suppress(TypeError, ValueError):
         failure["args"] = json.dumps(error.args, allow_nan=False)
     if depth and error.__cause__ is not None:

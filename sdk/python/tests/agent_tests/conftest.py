@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[n]) for n in (1, 2)]
+sys.path[:0] = [str(Path(__file__).resolve().parents[n]) for n in (1, 2)] + [str(Path(__file__).with_name("programs"))]
 gc.set_threshold(100_000)  # the frameworks create many objects when they are imported
 
 # Nothing may leave this machine, whatever the user has configured.
@@ -21,3 +21,11 @@ os.environ["PYDANTIC_AI_REQUIRE_CONFORMANCE_EXTRAS"] = "1"  # no case of its sui
 @pytest.fixture
 def anyio_backend():
     return "asyncio"
+
+
+@pytest.fixture(scope="session")
+def server():
+    from model_server import serving  # it needs the path above
+
+    with serving() as started:
+        yield started

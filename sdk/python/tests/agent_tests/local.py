@@ -1,10 +1,48 @@
 """Runs durable functions in testing.local, which replays them after every turn."""
 
+from __future__ import annotations
+
 import contextlib
+import json
+from collections.abc import Iterator
+from typing import Any
 from unittest import mock
 
 from elasticcode import Socket, durable, testing
-from elasticcode._testing import _faults
+from elasticcode._durable._replay import Ending, Execution
+from elasticcode._testing import _faults, _turns
+
+
+class Journaled(Execution):
+    journal: tuple[str, ...] = ()
+
+    def run(self, turn: Any) -> Ending:
+        record = json.loads(json.dumps(turn))
+        ending = super().run(turn)
+        self.journal += (json.dumps({**json.loads(ending.changes), **record}),)
+        return ending
+
+    def restarted(self) -> Journaled:
+        self.discard()
+        fresh = Journaled(self.program, self.seed, self.version)
+        fresh.journal = self.journal
+        for turn in self.journal:
+            fresh.replay(json.loads(turn))
+        return fresh
+
+
+@contextlib.contextmanager
+def restarts() -> Iterator[None]:
+    """Continues a call from its journal after every turn. testing.local would only check a replay, and discard it."""
+    run_turn = _turns.run_turn
+
+    def run_and_restart(scheduler: Any, call: Any) -> None:
+        run_turn(scheduler, call)
+        if call.execution is not None:
+            call.execution = scheduler.unlocked(call, call.execution.restarted)
+
+    with mock.patch.multiple(_turns, CheckedExecution=Journaled, run_turn=run_and_restart):
+        yield
 
 
 @contextlib.contextmanager

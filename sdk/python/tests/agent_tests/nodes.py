@@ -3,6 +3,7 @@
 import contextlib
 import gc
 import os
+import signal
 import subprocess
 import sys
 import sysconfig
@@ -28,14 +29,15 @@ def until(read):
 
 
 class Nodes(_node.Node):
-    def __init__(self, directory):
+    def __init__(self, directory, program):
         super().__init__(directory)
+        self.program = program
         self._environment.update(HOME=str(directory), XDG_RUNTIME_DIR=str(directory), XDG_DATA_HOME=str(directory), XDG_CACHE_HOME=CACHE)
         self.addresses, self._commands, self._processes = {}, {}, {}
 
     def add(self, name, *flags):
         port = _node._free_ports()
-        self._commands[name] = [BIN / "node", f"--name={name}", f"--data={self.directory / name}", f"--port={port}", *flags]
+        self._commands[name] = [f"--name={name}", f"--data={self.directory / name}", f"--port={port}", *flags]
         self.start(name)
         self.address = ",".join(self.addresses.values())
         return port
@@ -43,12 +45,12 @@ class Nodes(_node.Node):
     def start(self, name):
         log = self.directory / f"{name}.log"
         with log.open("wb") as output:
-            self._processes[name] = subprocess.Popen(self._commands[name], env=self._environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+            self._processes[name] = subprocess.Popen([self.program, *self._commands[name]], env=self._environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
         self.addresses[name] = _node._address(self._processes[name], log)
 
-    def kill(self, name):
+    def kill(self, name, how=signal.SIGKILL):
         process = self._processes.pop(name)
-        process.kill()
+        process.send_signal(how)
         process.wait()
 
     def spawn(self, module, *options, directory):
@@ -62,9 +64,9 @@ class Nodes(_node.Node):
 
 
 @contextlib.contextmanager
-def running(directory, count=1):
+def running(directory, count=1, program=BIN / "node"):
     """Starts a network, which Socket and Result use."""
-    nodes = Nodes(directory)
+    nodes = Nodes(directory, program)
     with contextlib.ExitStack() as undo:
         undo.callback(lambda: [nodes.kill(name) for name in list(nodes._processes)])
         first = nodes.add("n1")

@@ -1,7 +1,5 @@
 """Runs the code and the commands of docs/guides/agents.md on a real node."""
 
-import asyncio
-import json
 import os
 import re
 import shlex
@@ -9,14 +7,10 @@ import shutil
 import subprocess
 import sys
 import textwrap
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from agents import ModelSettings, ModelTracing
-from agents.testing import assistant_message, function_call
 from nodes import ROOT, WAIT, running
-from openai_script import Script, tool_results
+from scripts import DONE, Reply, calls
 
 from elasticcode import Result, Socket, testing
 
@@ -36,37 +30,15 @@ def nodes(tmp_path_factory):
 def project(tmp_path):
     """The example and the guide's other files. It has no requirements, so workers use the installed packages."""
     shutil.copytree(EXAMPLE, tmp_path, dirs_exist_ok=True, ignore=shutil.ignore_patterns("requirements.txt"))
-    (tmp_path / "pyproject.toml").write_text("[tool.elasticcode]\n")
+    (tmp_path / "pyproject.toml").write_text("[tool.elasticcode]\nedition = 3\n")
     for name, code in LISTINGS.items():
         (tmp_path / name).write_text(code)
     return tmp_path
 
 
 @pytest.fixture
-def provider():
-    """Serves the Responses API on loopback. It calls the last tool that it is offered once, and then repeats the result."""
-
-    class Handler(BaseHTTPRequestHandler):
-        def do_POST(self):
-            request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-            tool, results = request["tools"][-1]["name"], tool_results(request["input"])
-            requests.append(tool)
-            output = assistant_message(results[tool]) if tool in results else function_call(tool, {"order": 7} if tool == "refund" else {}, call_id=tool)
-            self.send_response(200)
-            self.send_header("Content-Type", "text/event-stream")
-            self.end_headers()
-            asyncio.run(self.stream(output))
-
-        async def stream(self, output):
-            arguments = (None, [], ModelSettings(), [], None, [], ModelTracing.DISABLED)
-            async for event in Script(lambda _: [output]).stream_response(*arguments, previous_response_id=None, conversation_id=None, prompt=None):
-                self.wfile.write(f"data: {event.model_dump_json()}\n\n".encode())
-
-    requests = []
-    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever).start()
-        yield ("--env", f"OPENAI_BASE_URL=http://127.0.0.1:{server.server_port}", "--env", "OPENAI_API_KEY=unused"), requests
-        server.shutdown()
+def provider(server):
+    return "--env", f"OPENAI_BASE_URL={server.url}", "--env", "OPENAI_API_KEY=unused"
 
 
 def test_the_guide_shows_the_example():
@@ -89,25 +61,25 @@ def test_the_support_agent(nodes, project):
         assert waiting.communicate(timeout=WAIT)[0] == wait[1]
 
 
-def test_the_support_agent_with_openais_client(nodes, project, provider):
-    flags, requests = provider
+def test_the_support_agent_remembers_a_long_chat_with_an_error(nodes, project, server, provider):
+    server.play([Reply("no", status=400), DONE])
     (project / "support.py").rename(project / "hosted.py")
-    nodes.spawn("hosted", *flags, "--env", "SUPPORT_MODEL=openai:gpt-5", directory=project)
+    nodes.spawn("hosted", *provider, "--env", "SUPPORT_MODEL=openai:gpt-5", directory=project)
     chat = Socket("hosted.chat").enqueue()
-    reply = chat.ask("message", "Please refund order 7")
-    chat.wait_for("approve:refund", WAIT)
-    chat.answer("approve:refund")
-    assert reply.get(WAIT) == "refunded 24 euros" and requests == ["refund", "refund"]
+    assert chat.ask("message", "fails").exception(WAIT).body["message"] == "no"
+    texts = [f"{n} " * 10_000 for n in range(21)]
+    assert [reply.get(WAIT) for reply in [chat.ask("message", text) for text in texts]] == [DONE.text] * 21
+    assert [item["content"] for item in server.log[-1]["input"] if item.get("role") == "user"] == texts
 
 
-def test_the_openai_agents(nodes, project, provider):
-    flags, requests = provider
-    nodes.spawn("triage", *flags, directory=project)
+def test_the_openai_agents(nodes, project, server, provider):
+    server.play([calls("transfer_to_billing"), calls("refund", order=7), DONE])
+    nodes.spawn("triage", *provider, directory=project)
     call = Socket("triage.answer").enqueue("Please refund order 7")
-    call.wait_for("approve:refund", WAIT)
-    call.answer("approve:refund")
-    assert call.get(WAIT) == "refunded order 7" and requests == ["transfer_to_billing", "refund", "refund"]
-    assert [item["text"] for item in call.items() if item["type"] == "ai.delta"] == ["refunded order 7"]
+    call.wait_for("approve:call_refund", WAIT)
+    call.answer("approve:call_refund")
+    assert call.get(WAIT) == DONE.text and server.log[2]["input"][-1]["output"] == "refunded order 7"
+    assert "".join(item["text"] for item in call.items() if item["type"] == "ai.delta") == DONE.text
 
 
 def test_the_graph_survives_a_kill(nodes, project):

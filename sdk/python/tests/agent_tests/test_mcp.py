@@ -3,6 +3,7 @@
 import contextlib
 import json
 import re
+import signal
 import subprocess
 import sys
 import urllib.error
@@ -15,7 +16,7 @@ from mcp import Client, MCPError
 from mcp.client.streamable_http import streamable_http_client
 from nodes import ROOT, WAIT, running
 
-from elasticcode import Result, Socket
+from elasticcode import Cancelled, Result, Socket
 
 pytestmark = pytest.mark.anyio
 
@@ -57,6 +58,25 @@ class Cart:
         return self.skus
 """
 
+EDITION_3 = """
+from datetime import datetime
+from typing import Annotated
+from pydantic import BaseModel, Field
+
+class Quote(BaseModel):
+    cents: int = Field(description="with tax", le=900)
+    until: datetime
+
+def quote(count: Annotated[int, Field(description="in boxes", le=9)]) -> Quote:
+    return Quote(cents=100 * count, until=datetime(2020, 1, 2))
+
+def number(text: str) -> float:
+    return float(text)
+
+def padding(size: int) -> str:
+    return "x" * size
+"""
+
 
 @pytest.fixture(scope="module")
 def nodes(tmp_path_factory):
@@ -67,14 +87,18 @@ def nodes(tmp_path_factory):
     with running(tmp_path_factory.mktemp("nodes")) as started:
         started.spawn("shop", "-e", "/shop", directory=project)
         started.spawn("other", directory=project)
+        latest = tmp_path_factory.mktemp("latest")
+        (latest / "pyproject.toml").write_text("[tool.elasticcode]\nedition = 3\n")
+        (latest / "shop3.py").write_text(LISTINGS["shop.py"] + EDITION_3)
+        started.spawn("shop3", "-e", "/shop3", directory=latest)
         started.url = f"http://{started.address.removeprefix('http://')}/shop"
         yield started
 
 
 @contextlib.asynccontextmanager
-async def connect(nodes, token=None, mode="auto"):
+async def connect(nodes, token=None, mode="auto", edition=""):
     async with httpx2.AsyncClient(headers={"Authorization": f"Bearer {token}"} if token else {}, timeout=WAIT) as http:
-        async with Client(streamable_http_client(nodes.url, http_client=http), mode=mode) as client:
+        async with Client(streamable_http_client(nodes.url + edition, http_client=http), mode=mode) as client:
             yield client
 
 
@@ -161,7 +185,69 @@ async def abandon_refund(client):
     return ids[0]
 
 
-async def test_a_disconnect_cancels_nothing(nodes):
+@pytest.mark.parametrize("mode", ["auto", "legacy"])
+async def test_in_edition_3_a_cancelled_request_cancels_its_call(nodes, mode):
+    nodes.flowcli("add", "user", "-n", mode, "--service")
+    nodes.flowcli("add", "privilege", "-u", mode, "-n", "RUN_TASK", "--on", "shop3.refund")
+    for token in (None, nodes.flowcli("token", "add", "-u", mode).split()[0]):
+        async with connect(nodes, token, mode, edition="3") as client:
+            refund = Result(await abandon_refund(client))
+            assert isinstance(await anyio.to_thread.run_sync(refund.exception, WAIT), Cancelled)
+
+
+def post(nodes, headers, **message):
+    headers = {"Accept": "application/json, text/event-stream", "Content-Type": "application/json", **headers}
+    return urllib.request.urlopen(urllib.request.Request(nodes.url + "3", json.dumps({"jsonrpc": "2.0", **message}).encode(), headers))
+
+
+def test_an_earlier_protocol_cancels_only_the_named_request(nodes):
+    calls = []
+    for session, id in (("a", 1), ("a", 2), ("b", 1)):
+        with post(nodes, {"Mcp-Session-Id": session}, id=id, method="tools/call", params={"name": "refund", "arguments": {"order": 8}, "_meta": {"progressToken": 1}}) as events:
+            calls.append(Result(next(found[1] for line in events if (found := re.search(r"call (\S+):", line.decode())))))
+    post(nodes, {"Mcp-Session-Id": "a"}, method="notifications/cancelled", params={"requestId": 1}).close()
+    assert isinstance(calls[0].exception(WAIT), Cancelled)
+    for other in calls[1:]:
+        other.answer("approved", "ada")
+        assert other.get(WAIT) == "ada approved the refund of order 8"
+
+
+async def test_a_node_that_stops_cancels_nothing(nodes):
+    ids = []
+
+    async def stop(progress, total, message):
+        if not ids:
+            ids.append(re.match(r"call (\S+):", message)[1])
+            nodes.kill("n1", signal.SIGTERM)
+            nodes.start("n1")
+
+    async with connect(nodes, edition="3") as client:
+        with contextlib.suppress(MCPError):
+            await client.call_tool("refund", {"order": 8}, progress_callback=stop)
+    Result(ids[0]).answer("approved", "ada")
+    assert Result(ids[0]).get(WAIT) == "ada approved the refund of order 8"
+
+
+async def test_in_edition_3_results_fit_their_output_schema(nodes):
+    async with connect(nodes, edition="3") as client:  # it validates each result
+        tools = {tool.name: tool for tool in (await client.list_tools()).tools}
+        assert tools["number"].output_schema["properties"]["result"] == {"type": "number"}
+        assert (await call(client, "quote", {"count": 2})).structured_content == {"result": {"cents": 200, "until": "2020-01-02T00:00:00"}}
+        assert "nan" in (await call(client, "number", {"text": "nan"})).content[0].text.lower()
+        large = await call(client, "padding", {"size": 600_000})
+        assert large.structured_content["truncated"] and len(large.content[0].text) == 600_000
+
+
+async def test_schemas_have_descriptions_and_bounds(nodes):
+    async with connect(nodes, edition="3") as client:
+        quote = next(tool for tool in (await client.list_tools()).tools if tool.name == "quote")
+        assert quote.input_schema["properties"]["count"] == {"type": "integer", "description": "in boxes", "maximum": 9}
+        assert quote.output_schema["$defs"]["Quote"]["properties"] == {"cents": {"type": "integer", "description": "with tax", "maximum": 900}, "until": {"type": "string"}}
+        refused = await call(client, "quote", {"count": 10})
+        assert refused.is_error and "count" in refused.content[0].text
+
+
+async def test_before_edition_3_a_disconnect_cancels_nothing(nodes):
     async with connect(nodes) as client:
         refund = Result(await abandon_refund(client))
     refund.answer("approved", "ada")

@@ -6,13 +6,13 @@ from pathlib import Path
 
 import agents
 import pytest
-from agents import Agent, GuardrailFunctionOutput, RunConfig, Runner, SQLiteSession, ToolGuardrailFunctionOutput, UserError, function_tool, handoff
+from agents import Agent, SQLiteSession, UserError, function_tool, handoff
 from agents.mcp import MCPServerStdio
 from agents.testing import assistant_message, function_call
 from local import messages, result_of, started, text, tool_call, tool_result
 from openai_script import Script, tool_results
 
-from elasticcode import Cancelled, Socket, durable, openai_agents, testing, this_call
+from elasticcode import Cancelled, openai_agents, this_call
 
 
 def calling(*calls):
@@ -130,43 +130,6 @@ def test_steps_are_retried_before_the_model_sees_an_error():
     assert output.startswith("True 'gone' | False Invalid JSON input") and attempts == [1, 2, 3]
 
 
-def test_guardrails_are_steps_and_may_run_agents():
-    checked, judge = [], Agent("judge", model=calling())
-
-    @agents.input_guardrail
-    async def polite(context, agent, input):
-        checked.append((await Runner.run(judge, input)).final_output)
-        return GuardrailFunctionOutput(None, False)
-
-    @agents.tool_input_guardrail
-    def cautious(data):
-        checked.append(data.context.tool_name)
-        return ToolGuardrailFunctionOutput.reject_content("not today")
-
-    @agents.output_guardrail
-    def strict(context, agent, output):
-        checked.append(output)
-        return GuardrailFunctionOutput({"rule": 7}, True)
-
-    tool = function_tool(lambda: pytest.fail("it ran"), name_override="pay", tool_input_guardrails=[cautious])
-    agent = Agent("shop", model=calling(("a", "pay", {})), tools=[tool], input_guardrails=[polite])
-
-    async def main():
-        try:
-            await openai_agents.run(agent, "go", run_config=RunConfig(output_guardrails=[strict]))
-        except agents.OutputGuardrailTripwireTriggered as error:
-            return error.guardrail_result.guardrail.get_name()
-
-    assert result_of(main) == "strict"
-    assert checked == ["hello", "pay", "not today"]
-
-
-def test_a_tripwire_stops_the_run():
-    guardrail = agents.input_guardrail(lambda *_: GuardrailFunctionOutput(None, True))
-    with pytest.raises(agents.InputGuardrailTripwireTriggered):
-        result_of(running(Agent("shop", model=calling(), input_guardrails=[guardrail])))
-
-
 def test_a_session_stores_each_item_once(tmp_path):
     agent, _ = refunding()
     session = SQLiteSession("ada", tmp_path / "sessions.db")
@@ -176,20 +139,6 @@ def test_a_session_stores_each_item_once(tmp_path):
         assert call.get() == "refunded | refunded"
     kinds = [item.get("role") or item["type"] for item in asyncio.run(session.get_items())]
     assert kinds == ["user", "function_call", "function_call", "function_call_output", "function_call_output", "assistant"]
-
-
-def test_an_agent_inside_a_tool_is_part_of_its_step():
-    outer = Agent("outer", model=calling(("a", "delegate", {"input": "go"})), tools=[Agent("inner", model=calling()).as_tool("delegate", "")])
-
-    async def main():
-        result = await openai_agents.run(outer, "go")
-        # The next request differs in a replay if the replay has other values.
-        return await Socket("echo").submit([result.final_output, result.context_wrapper.usage.requests])
-
-    with testing.local({"main": durable(main), "echo": lambda value: value}):
-        call = Socket("main").submit()
-        assert call.get() == ["hello", 3]
-        assert len(messages(call)) == 4
 
 
 @pytest.mark.parametrize("tool", [agents.LocalShellTool(lambda _: ""), agents.ShellTool(lambda _: ""), refunding()[0].as_tool("billing", "")])

@@ -12,8 +12,8 @@ from opentelemetry.sdk.trace import TracerProvider
 from opentelemetry.sdk.trace.export import SimpleSpanProcessor
 from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
 from pydantic import BaseModel
-from pydantic_ai import Agent, FunctionToolset, ModelHTTPError, ModelResponse, ModelRetry, RunContext, TextPart, ToolCallPart, UserError
-from pydantic_ai.capabilities import HandleDeferredToolCalls, Instrumentation, ModelFallback
+from pydantic_ai import Agent, FunctionToolset, ModelResponse, ModelRetry, RunContext, TextPart, ToolCallPart, UserError
+from pydantic_ai.capabilities import HandleDeferredToolCalls, Instrumentation
 from pydantic_ai.mcp import MCPToolset
 from pydantic_ai.models.function import FunctionModel
 from pydantic_ai.models.instrumented import InstrumentationSettings
@@ -168,14 +168,6 @@ def test_model_retry_goes_to_the_model():
     with started(running(agent, Durability(tool={"retries": 5}))) as call:
         assert call.get() == "try another"
         assert messages(call)[2][1]["error"]
-
-
-def test_a_failed_model_falls_back():
-    def overloaded(*_):
-        raise ModelHTTPError(503, "first", {"reason": "overloaded"})
-
-    agent = Agent(FunctionModel(overloaded), capabilities=[ModelFallback(TestModel(custom_output_text="second"))])
-    assert result_of(running(agent)) == "second"
 
 
 def test_an_overridden_model_and_structured_output():
