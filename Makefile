@@ -8,7 +8,7 @@ export CGO_ENABLED = 0
 export GOFLAGS := $(sort $(shell $(GO) env GOFLAGS) -trimpath -tags=grpcnotrace)
 # The compiler and linker take about a fifth less time when they collect garbage less often.
 COMPILE  = GOGC=400 $(GO)
-REVISION = $(shell git describe --always --dirty 2>/dev/null || echo dev)
+REVISION = $(shell cat VERSION)+$(shell git describe --always --dirty --exclude '*' 2>/dev/null || echo dev)
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
 # With -short, tests skip their larger sizes, extra seeds and long drills.
@@ -59,6 +59,7 @@ lint: ## run gofmt, vet, golangci-lint, ruff, mypy and tsc
 generate: ## regenerate the Go code of messages/*.proto and the web UI's types
 	cd tools && $(GO) run ./genproto
 	$(GO) run ./ui/types
+	$(GO) test -run '^TestPackagesHaveTheVersion$$' . -set-version
 	python3 -B sdk/python/build/reference.py
 	python3 -B sdk/python/tests/conformance/page.py
 
@@ -135,3 +136,4 @@ image-test: image
 # Save this build's data in sim/chaos/testdata/releases/VERSION, which later builds must open.
 release-data: build
 	$(GO) test -count=1 -tags e2e,grpcnotrace -run '^TestReleasedDataOpenWhole$$' ./sim/chaos -args -release $(or $(VERSION),$(error name the release: make release-data VERSION=TAG))
+	cat VERSION >> sim/chaos/testdata/releases/VERSIONS
