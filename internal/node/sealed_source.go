@@ -54,7 +54,7 @@ func (s sealedSource) Prepare(ctx context.Context, p *messages.Processor, progre
 		return messages.Environment{}, err
 	}
 	e, err := s.codeSource.Prepare(ctx, opened, progress)
-	e.Secrets, e.SecretFiles, e.Env = p.Secrets, p.SecretFiles, p.Env
+	e.Secrets, e.SecretFiles, e.Env = p.Secrets, p.SecretFiles, append(e.Env, p.Env...)
 	return e, err
 }
 

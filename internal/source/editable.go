@@ -55,6 +55,9 @@ func (b *builder) makeEditable() error {
 	for _, root := range roots {
 		from := filepath.Join(b.checkout.dir, filepath.FromSlash(b.needs.Package), root)
 		if !slices.ContainsFunc(files, func(file string) bool { return !sameFile(filepath.Join(from, file), filepath.Join(site, file)) }) {
+			if b.needs.Metadata != "" {
+				b.linked, from = path.Join(".", b.needs.Package, root), sharedLink
+			}
 			return linkCheckout(installed, within, from, files)
 		}
 	}

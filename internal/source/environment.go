@@ -21,6 +21,7 @@ type environment struct {
 	dir       string
 	installed bool     // the repository itself is installed in it
 	packages  []string // as which: the first parts of its modules' names
+	linked    string   // if commits share the install: the folder in each checkout that has its packages
 	notes     []string // warnings for the user
 }
 
@@ -35,6 +36,7 @@ type needs struct {
 	Folder       string            `json:",omitempty"` // from which paths in the requirements lead
 	Package      string            `json:",omitempty"` // folder of the project, when it is not the root
 	Local        string            `json:",omitempty"` // requirements for the project's dependencies in the checkout, relative to Package
+	Metadata     string            `json:",omitempty"` // replaces Commit in a shared install; see metadataDigest
 	Secrets      map[string]string `json:",omitempty"` // Secrets.IDs
 
 	project bool   // it is a package, which is installed
@@ -54,6 +56,16 @@ func (s *Source) environment(ctx context.Context, p *messages.Processor, python 
 	if err != nil {
 		return environment{}, err
 	}
+	if IsDevelopment(p.GetGitrepo()) {
+		if e, ok, err := s.sharedEnvironment(ctx, n, c, progress); ok || err != nil {
+			return e, err
+		}
+	}
+	return s.lockedEnvironment(ctx, n, c, progress)
+}
+
+// lockedEnvironment is like environmentFor, but ignores a uv.lock that is out of date.
+func (s *Source) lockedEnvironment(ctx context.Context, n needs, c checkout, progress func(string)) (environment, error) {
 	e, err := s.environmentFor(ctx, n, c, progress)
 	if err == nil || !n.locked || ctx.Err() != nil {
 		return e, err
@@ -168,6 +180,7 @@ func (n needs) key() string {
 type mark struct {
 	Installed bool     `json:"installed"`
 	Packages  []string `json:"packages,omitempty"`
+	Linked    string   `json:"linked,omitempty"`
 }
 
 // read reads whether the environment is complete. An error means that it is not.
@@ -180,7 +193,7 @@ func (e *environment) read() error {
 	if err := json.Unmarshal(b, &m); err != nil {
 		return err
 	}
-	e.installed, e.packages = m.Installed, m.Packages
+	e.installed, e.packages, e.linked = m.Installed, m.Packages, m.Linked
 	_, err = os.Stat(e.interpreter()) // the Python it was made with may have been removed
 	return err
 }
@@ -190,7 +203,7 @@ func (e *environment) publish() error {
 	if err := syncTree(e.dir); err != nil {
 		return err
 	}
-	b, err := json.Marshal(mark{Installed: e.installed, Packages: e.packages})
+	b, err := json.Marshal(mark{Installed: e.installed, Packages: e.packages, Linked: e.linked})
 	if err != nil {
 		return err
 	}
@@ -206,6 +219,10 @@ func (e environment) interpreter() string { return filepath.Join(e.dir, "bin", "
 // when the project's are among them, since compiled parts are there alone; else
 // the checkout.
 func (e environment) paths(c checkout) []string {
+	if linked := e.linked; linked != "" {
+		e.linked = ""
+		return append(e.paths(c), filepath.Join(c.dir, linked))
+	}
 	if c.module.path {
 		file := filepath.Join(c.dir, filepath.FromSlash(c.module.file))
 		return []string{c.dir, filepath.Dir(file)}

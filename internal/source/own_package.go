@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 
 	sdk "github.com/elasticcode/flow/sdk/python"
 )
@@ -24,7 +26,7 @@ func (b *builder) declareOwnPackage() error {
 	if err != nil {
 		return err
 	}
-	version := sdk.Version()
+	version := b.ownVersion()
 	for _, site := range sites {
 		info := "elasticcode-" + version + ".dist-info"
 		files := map[string]string{
@@ -42,3 +44,40 @@ func (b *builder) declareOwnPackage() error {
 	}
 	return nil
 }
+
+// ownRequirement matches a requirement of elasticcode, also in a line of setup.py. It captures the specifier.
+var ownRequirement = regexp.MustCompile(`(?im)(?:^|["'\s])elasticcode\s*(?:\[[^\]]*\])?\s*(\(?[=~!<>][\w.*=~!<>, ]*)`)
+
+// ownVersion returns the version that declareOwnPackage records.
+func (b *builder) ownVersion() string {
+	texts := append(declaredDependencies(b.checkout.dir, b.needs.Package), b.needs.Requirements, b.needs.Constraints)
+	if root, err := os.OpenRoot(b.checkout.dir); err == nil {
+		defer root.Close()
+		for _, name := range []string{"setup.py", "setup.cfg"} {
+			text, _ := root.ReadFile(filepath.Join(b.needs.Package, name)) // most projects have neither
+			texts = append(texts, string(text))
+		}
+	}
+	return compatibleVersion(sdk.Version(), strings.Join(texts, "\n"))
+}
+
+// compatibleVersion returns the current version, or an earlier one if the requirements exclude the
+// current. Each release runs the programs of earlier ones, so a pin must not break an upgraded node's build.
+func compatibleVersion(current, requirements string) string {
+	specifier, candidates := "", []string{current, firstVersion}
+	for _, match := range ownRequirement.FindAllStringSubmatch(requirements, -1) {
+		specifier += match[1] + ","
+	}
+	for _, clause := range versionClause.FindAllStringSubmatch(specifier, -1) {
+		candidates = append(candidates, clause[2])
+	}
+	for _, version := range candidates {
+		if satisfies(version, specifier+">="+firstVersion+",<="+current) {
+			return version
+		}
+	}
+	return current
+}
+
+// firstVersion is the package's oldest released version.
+const firstVersion = "0.2.0"

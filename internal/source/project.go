@@ -90,7 +90,7 @@ func (b *builder) copySources(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("cannot copy sources: %w", err)
 	}
 	b.addHistory(ctx, dir)
-	return filepath.Join(dir, filepath.FromSlash(b.needs.Package)), nil
+	return filepath.Join(dir, filepath.FromSlash(b.needs.Package)), removeOwnPaths(dir, b.needs.Package)
 }
 
 // addHistory makes a copy a git working tree: many projects take their version

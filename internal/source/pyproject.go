@@ -126,7 +126,7 @@ func readPyproject(dir, folder string) (*pyproject, error) {
 	}
 	var p pyproject
 	if err == nil {
-		err = toml.Unmarshal([]byte(textfile.Decode(text)), &p)
+		err = toml.Unmarshal([]byte(withoutOwnPaths(textfile.Decode(text), filepath.Join(dir, folder))), &p)
 	}
 	if err != nil {
 		return nil, messages.Errorf(messages.Invalid, "read project", pyprojectFile, "%v", err)

@@ -50,6 +50,11 @@ func readRequirements(p *messages.Processor, c checkout) (requirements, error) {
 	default:
 		err = reader.lines(given, ".", false)
 	}
+	name := ""
+	if project, _ := readPyproject(c.dir, r.folder); project != nil && project.Project != nil { // readProject reports an error
+		name = project.Project.Name
+	}
+	r.text = withoutFrozenPaths(r.text, path.Join(c.dir, r.folder), name)
 	r.text, r.constraints = stripComments(r.text), stripComments(r.constraints)
 	return r, err
 }

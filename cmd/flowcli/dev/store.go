@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
+	"github.com/elasticcode/flow/internal/source"
 )
 
 // StoreOf returns the path of the private repository that dev uses for dir.
@@ -20,7 +20,7 @@ func StoreOf(dir string) (string, error) {
 
 // IsStore reports whether repository is one of dev's private repositories.
 func IsStore(repository string) bool {
-	return strings.HasPrefix(repository, "file://") && strings.Contains(repository, "/elasticflow/dev/")
+	return source.IsDevelopment(repository)
 }
 
 // HasSavesOf reports whether store is dev's private repository for the directory of repository.
