@@ -88,6 +88,9 @@ func TestEmptyAndPastedFilesAreRejectedWithTheirCause(t *testing.T) {
 	s := newShell(t, &fake{compose: &fakeCompose{plan: somePlan}})
 	for _, text := range []string{"", "# nothing\n", "---\n"} {
 		complains(t, s.pipe(text, "compose", "plan", "-", "--check"), 2, "the compose file is empty")
+		if r := s.pipe(text, "compose", "apply", "-", "--yes"); r.code != 0 || !strings.Contains(r.err, "is empty") { // the export of an empty network
+			t.Errorf("apply exits with %d: %s", r.code, r.err)
+		}
 	}
 	for text, cause := range map[string]string{
 		"```yaml\npipeline: [a]\n```\n": "line 1: the file contains a Markdown code fence",

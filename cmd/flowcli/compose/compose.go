@@ -219,7 +219,10 @@ func readDocument(env Env, cmd *cobra.Command, args []string) (string, error) {
 		return "", err
 	}
 	if top, err := yamldoc.Read([]byte(text)); top == nil && err == nil {
-		return "", messages.Errorf(messages.Invalid, "read", args[0], "the compose file is empty").WithHint("for a file that describes no objects, write {}")
+		if check, _ := cmd.Flags().GetBool("check"); check { // a file that was not generated must not pass the check
+			return "", messages.Errorf(messages.Invalid, "read", args[0], "the compose file is empty").WithHint("for a file that describes no objects, write {}")
+		}
+		env.Notef("the compose file is empty")
 	}
 	return resolveRepositories(cmd.Context(), args[0], text)
 }

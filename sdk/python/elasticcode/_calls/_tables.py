@@ -1,7 +1,8 @@
 """Keeps the DataFrames intact that a function of edition 1 receives with convert=True.
 
 Such a function builds each table from rows in JSON, which have no index and no dtypes. A table that needs them is
-therefore sent as a blob. Every other argument keeps its JSON, on which released programs depend.
+therefore sent as a blob. The blob also has the rows, for a function whose project lacks pyarrow. Every other argument
+keeps its JSON, on which released programs depend.
 """
 
 from __future__ import annotations
@@ -13,9 +14,11 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from .._durable import _scope
-from .._transport import _editions
-from .._values._tags import blob, is_a, is_blob
+from .._transport import _editions, _encoding
+from .._values._tags import PREFIX, blob, is_a, is_blob
+from ..errors import Refused
 
+_MAX_JSON_CELLS = 4_000_000  # a larger table rarely fits into a value as JSON
 _JSON_DTYPES = {"int64", "float64", "bool", "object", "str"}
 _CONVERTED_CELLS = {"date", "datetime", "time", "timedelta", "decimal"}  # as pandas names the content of an object column
 
@@ -60,8 +63,26 @@ def _marked(value: Any) -> Any:
         return value
 
     def mark(member: Any) -> Any:
-        return blob(member) if id(member) in changing else member
+        return _with_rows(member) if id(member) in changing else member
 
     if type(value) is dict:
         return {key: mark(member) for key, member in value.items()}
     return list(map(mark, value)) if type(value) in (list, tuple) else mark(value)
+
+
+def _with_rows(table: Any) -> Any:
+    """Returns a table as a blob that also has its rows, or unchanged if only rows can represent it."""
+    from .._values import _formats  # slow to import
+
+    try:
+        rows = _encoding.encode(table) if table.size <= _MAX_JSON_CELLS else ""
+    except Refused:
+        rows = ""
+    marked = blob(table)
+    try:
+        _formats.include_rows(marked, "" if PREFIX in rows else rows)
+    except ValueError as error:
+        if rows:
+            warnings.warn(f"a DataFrame is sent as a list of rows, which drops its index and dtypes: {error}", stacklevel=2)
+            return table
+    return marked

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import functools
 import io
+import json
 import re
+import zlib
 from binascii import a2b_base64, b2a_base64
 from contextlib import suppress
 from importlib import import_module
@@ -22,6 +24,8 @@ ARROW = "application/vnd.apache.arrow.file"
 _TABLE = ARROW + ";class="
 _UNNAMED = "$flow.unnamed"  # the column of a Series without a name
 _LABELS = b"$flow.columns"  # in the metadata of a table: a base64 Arrow file whose index has the column labels
+_ROWS = b"$flow.rows"  # in the metadata of a table: its rows as compressed base64 JSON, after this name and "="
+_ENCODED = "_flow_encoded"  # the attribute in which include_rows stores a DataFrame's encoding
 _NULLABLE = r"(U?Int|Float)\d+|boolean|(u?int\d+|float|double|bool)\[pyarrow\]"  # the names of pandas dtypes
 _MAX_HEADER = 10 + 65535  # bytes before the data, in version 1.0 of the .npy format
 
@@ -53,12 +57,20 @@ class _Buffers(io.RawIOBase):
         return len(data)
 
 
-def serialize(value: Any) -> tuple[str, list[memoryview]]:
+def include_rows(frame: Any, rows: str) -> None:
+    """Encodes a private copy of a DataFrame with its rows in JSON, which a receiver without pyarrow reads instead."""
+    vars(frame)[_ENCODED] = serialize(frame, rows)
+
+
+def serialize(value: Any, rows: str = "") -> tuple[str, list[memoryview]]:
     """Returns a value's media type and content, which may share its memory. Raises ValueError if it cannot be encoded."""
     if isinstance(value, (bytes, bytearray)):
         return BYTES, [memoryview(value)]
+    if is_a(value, "pandas.DataFrame") and _ENCODED in vars(value):
+        encoded: tuple[str, list[memoryview]] = vars(value)[_ENCODED]
+        return encoded
     try:
-        return (ARRAY, _write_array(value)) if is_a(value, "numpy.ndarray") else _write_table(value)
+        return (ARRAY, _write_array(value)) if is_a(value, "numpy.ndarray") else _write_table(value, rows)
     except (TypeError, ValueError, OverflowError, NotImplementedError) as error:  # Arrow's errors derive from these
         raise ValueError(f"cannot encode the {type(value).__name__}: {'; '.join(map(str, error.args))}") from None
 
@@ -78,7 +90,7 @@ def _write_array(array: Any) -> list[memoryview]:
     return [memoryview(out.getvalue()), memoryview(data.reshape(-1).view("uint8"))]
 
 
-def _write_table(table: Any) -> tuple[str, list[memoryview]]:
+def _write_table(table: Any, rows: str = "") -> tuple[str, list[memoryview]]:
     if is_a(table, "polars.DataFrame"):
         return _TABLE + "polars.DataFrame", [memoryview(table.write_ipc(None, compression="uncompressed").getvalue())]
     arrow, cls, out = _arrow(), "pyarrow.Table", _Buffers()
@@ -94,6 +106,8 @@ def _write_table(table: Any) -> tuple[str, list[memoryview]]:
             raise ValueError("cannot send a pandas column with categories that are intervals or periods; pass labels= to pandas.cut(), or convert the column with astype(str)")
     if frame is not None:
         check_unchanged(frame, table, _to_pandas)
+    if rows:
+        table = table.replace_schema_metadata({**table.schema.metadata, _ROWS: _ROWS + b"=" + b2a_base64(zlib.compress(rows.encode(), 1))})
     table = table.unify_dictionaries()  # the file format allows one dictionary for each column
     with arrow.ipc.new_file(out, table.schema) as writer:
         if table.num_rows or not table.num_columns or not all(column.num_chunks for column in table.columns):
@@ -163,6 +177,15 @@ def _read_frame(data: Any) -> Any:
     return frame
 
 
+def _read_frame_or_rows(data: Any) -> Any:
+    try:
+        _arrow()
+    except ValueError:
+        if found := re.search(re.escape(_ROWS) + rb"=([\w+/=]+)\n", data):
+            return _package("pandas").DataFrame(json.loads(zlib.decompress(a2b_base64(found[1]))))
+    return mark(_read_frame(data))
+
+
 def _to_pandas(table: Any) -> Any:
     """Converts an Arrow table to a DataFrame, and restores the nullable types of its index, which pyarrow ignores."""
     pandas, frame, metadata = _package("pandas"), table.to_pandas(integer_object_nulls=True), table.schema.pandas_metadata or {}
@@ -186,7 +209,7 @@ def _read_series(data: Any) -> Any:
 DECODERS: dict[str, Callable[[Any], Any]] = {
     BYTES: bytes,
     ARRAY: lambda data: mark(_read_array(data)),
-    _TABLE + "pandas.DataFrame": lambda data: mark(_read_frame(data)),
+    _TABLE + "pandas.DataFrame": _read_frame_or_rows,
     _TABLE + "pandas.Series": lambda data: mark(_read_series(data)),
     _TABLE + "polars.DataFrame": lambda data: _package("polars").read_ipc(io.BytesIO(data)),
     _TABLE + "pyarrow.Table": _read_table,

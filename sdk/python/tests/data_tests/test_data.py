@@ -197,7 +197,16 @@ class Shared:
         index_of, labelled = Socket("functions.index_of"), pd.DataFrame({"n": [1]}, index=["x"])
         self.assertEqual([index_of(table=labelled), index_of.options(retries=1).enqueue(labelled).get(), *index_of.stream([labelled])], [["x"]] * 3)
         self.assertEqual(Socket("functions.forward_table")(blob(labelled)), ["x"])
-        self.assertRaisesRegex(Refused, "column mixed", index_of, pd.DataFrame({"mixed": [1, "a"]}, index=["x", "y"]))
+        with self.assertWarnsRegex(UserWarning, "column mixed"):
+            self.assertEqual(index_of(pd.DataFrame({"mixed": [1, "a"]}, index=["x", "y"])), [0, 1])
+
+    def test_a_converted_table_arrives_as_rows_without_pyarrow(self):
+        from elasticcode._calls import _tables
+        from elasticcode._values import _formats
+
+        media_type, buffers = _formats.serialize(_tables._with_rows(pd.DataFrame({"day": [dt.date(2020, 3, 29)]})))
+        with mock.patch.object(_formats, "_arrow", side_effect=ValueError):
+            self.assertEqual(_formats.deserialize(media_type, bytearray().join(buffers)).to_dict("records"), [{"day": "2020-03-29"}])
 
     def test_a_converted_table_stays_json_where_a_blob_would_break_its_caller(self):
         index_of = Socket("functions.index_of")
