@@ -22,6 +22,8 @@ import (
 // realPartition is the partition's own state machine behind a log that takes a
 // millisecond.
 type realPartition struct {
+	distance time.Duration // added to each proposal of a node
+
 	mu       sync.Mutex
 	machine  partition.Machine
 	state    *kv.Map
@@ -48,7 +50,7 @@ func (r *realPartition) observe(p *leader.Partition) {
 }
 
 func (r *realPartition) Propose(ctx context.Context, group messages.GroupID, m proto.Message) (*messages.Reply, *messages.Position, error) {
-	if !actors.Sleep(ctx, time.Millisecond) {
+	if !actors.Sleep(ctx, time.Millisecond+r.distance) {
 		return nil, nil, ctx.Err()
 	}
 	if group == messages.Meta {

@@ -16,6 +16,15 @@ const cpuWaitTimeout = 100 * time.Millisecond
 // window opens only then, so that no call waits here while another node could run it.
 const anticipationTimeout = 20 * time.Millisecond
 
+// maxRoundTrip limits a measured round trip, so that an election does not keep a CPU idle for long.
+const maxRoundTrip = time.Second
+
+// stretched returns a timeout, or two round trips to the partition if those take longer. A slot needs that
+// long to release a call or to get it back, so on a distant node a shorter wait would only repeat leases.
+func (s *slot) stretched(timeout time.Duration) time.Duration {
+	return max(timeout, 2*min(s.roundTrip, maxRoundTrip))
+}
+
 // waitTimedOut is the message that a slot sends itself when its wait for a CPU or a call times out.
 type waitTimedOut struct{}
 
@@ -38,7 +47,7 @@ func (s *slot) hasCPU(c actor.Context) bool {
 	}
 	s.moveCPU(onQueue)
 	if len(s.queue) > 0 {
-		s.queueing.Arm(s.system, c.Self(), time.Now().Add(cpuWaitTimeout), &waitTimedOut{})
+		s.queueing.Arm(s.system, c.Self(), time.Now().Add(s.stretched(cpuWaitTimeout)), &waitTimedOut{})
 	}
 	return false
 }
@@ -75,7 +84,7 @@ func (s *slot) onCPUGiven(c actor.Context) {
 	s.served()
 	if len(s.queue) == 0 {
 		s.moveCPU(onExpect)
-		s.queueing.Arm(s.system, c.Self(), time.Now().Add(anticipationTimeout), &waitTimedOut{})
+		s.queueing.Arm(s.system, c.Self(), time.Now().Add(s.stretched(anticipationTimeout)), &waitTimedOut{})
 	}
 	s.grant(c)
 	s.feed(c)

@@ -74,3 +74,24 @@ func TestWaitingCallsRunWhenMinIsLowered(t *testing.T) {
 		w.until("the call runs", time.Second, func() bool { return len(w.workers[lead1].runs()) == 1 })
 	})
 }
+
+// A slot that gets the CPU must keep it until its released call has come back.
+func TestDistantNodeDoesNotReturnCallsRepeatedly(t *testing.T) {
+	weights := map[string]int32{"a": 1, "b": 1, "c": 1, "d": 1, "e": 1, "f": 1, "g": 1, "h": 1, "i": 1, "j": 1, "k": 1, "l": 1}
+	real := newRealPartition(processorsOf(weights, "300ms")...)
+	real.distance = 150 * time.Millisecond
+	inWorldOf(t, real, 1, 1, func(t *testing.T, w *world) {
+		w.fill(weights, 1)
+		w.placeAll(weights)
+		w.until("all calls finish", time.Minute, func() bool {
+			real.mu.Lock()
+			defer real.mu.Unlock()
+			return len(real.ends) == len(weights)
+		})
+		real.mu.Lock()
+		defer real.mu.Unlock()
+		if most := uint64(12 * len(weights)); real.index > most {
+			t.Errorf("the calls took %d log entries, want at most %d", real.index, most)
+		}
+	})
+}

@@ -75,7 +75,7 @@ func (s *slot) proceed(c actor.Context) {
 		return
 	}
 	if s.asking {
-		s.patience.Arm(s.system, c.Self(), time.Now().Add(stepPatience), &graceOver{})
+		s.patience.Arm(s.system, c.Self(), time.Now().Add(s.stretched(stepPatience)), &graceOver{})
 		return
 	}
 	if s.worker.hasOwner() {
@@ -92,7 +92,7 @@ func (s *slot) leave(c actor.Context) {
 		return
 	}
 	s.exposed = false
-	s.limit.Arm(s.system, c.Self(), time.Now().Add(stepPatience), &giveUp{})
+	s.limit.Arm(s.system, c.Self(), time.Now().Add(s.stretched(stepPatience)), &giveUp{})
 	m := &messages.Revoke{Session: s.session, Slot: c.Self().Id, Reason: s.why}
 	ctx, group, self := s.ctx, s.job.group, c.Self()
 	s.pool.Do(func() {
