@@ -15,7 +15,8 @@ const shortestMasked = 8
 // whole secrets, but an error page often repeats a single part, such as the path of a webhook.
 func maskOf(base baseURL, header http.Header, passwords ...string) *strings.Replacer {
 	parts := append([]string{strings.Trim(base.Path, "/"), strings.Trim(base.EscapedPath(), "/")}, passwords...)
-	for _, values := range base.Query() {
+	query, _ := parseQuery(base.RawQuery) // only the valid parameters are sent
+	for _, values := range query {
 		for _, value := range values {
 			parts = append(parts, value, url.QueryEscape(value))
 		}

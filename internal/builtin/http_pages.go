@@ -3,6 +3,7 @@ package builtin
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -57,14 +58,14 @@ type pager struct {
 	args    httpArguments
 	program tree.Program // evaluates items and cursor
 
-	number int             // of the current page, from 1
-	items  []byte          // of all pages so far, as JSON with commas between them
-	seen   map[string]bool // the cursors so far
+	number int                        // of the current page, from 1
+	items  []byte                     // of all pages so far, as JSON with commas between them
+	seen   map[[sha256.Size]byte]bool // each page's cursor and items
 }
 
 // fetchPages returns the last response, with the items of all pages as its body.
 func (h *service) fetchPages(ctx context.Context, c *call, args httpArguments, request *httpRequest) (any, error) {
-	p := &pager{service: h, call: c, args: args, seen: map[string]bool{}}
+	p := &pager{service: h, call: c, args: args, seen: map[[sha256.Size]byte]bool{}}
 	if err := p.compile(); err != nil {
 		return nil, err
 	}
@@ -110,6 +111,12 @@ func (p *pager) page(ctx context.Context, request *httpRequest) (httpResponse, *
 	if err != nil || string(cursor) == "null" || string(cursor) == `""` || string(cursor) == "false" {
 		return page, nil, err
 	}
+	// A scroll cursor stays the same, so only a page that also has the same items is a loop.
+	digest := sha256.Sum256(fmt.Appendf(nil, "%s %s", cursor, items))
+	if p.seen[digest] {
+		return page, nil, &failure{kind: "InvalidResponse", message: "the cursor or link repeats that of an earlier page with the same items, so the pages would never end"}
+	}
+	p.seen[digest] = true
 	next, err := p.next(sent, cursor)
 	return page, next, err
 }
@@ -124,7 +131,7 @@ func (p *pager) fetch(ctx context.Context, request *httpRequest) (httpResponse, 
 		}
 		page, err := p.exchange(ctx, sent, p.args)
 		wait := retryAfter(page.header)
-		if err == nil || page.Status != http.StatusTooManyRequests || p.number == 1 || waits == maxPageWaits || wait > maxPageWait {
+		if err == nil || !isRateLimit(page.Status, page.header) || p.number == 1 || waits == maxPageWaits || wait > maxPageWait {
 			return page, sent, err
 		}
 		if err := p.call.generator.sleep(cmp.Or(wait, time.Second<<waits)); err != nil {
@@ -173,13 +180,9 @@ func (p *pager) add(items json.RawMessage) error {
 // next returns the request for the page that a cursor or a link refers to.
 func (p *pager) next(sent *httpRequest, cursor json.RawMessage) (*httpRequest, error) {
 	text, isString := plainText(cursor)
-	switch {
-	case len(cursor) > maxCursor:
+	if len(cursor) > maxCursor {
 		return nil, tooLargef("the cursor or link is too long (limit %d bytes)", maxCursor)
-	case p.seen[text]:
-		return nil, &failure{kind: "InvalidResponse", message: "the cursor or link repeats that of an earlier page, so the pages would never end"}
 	}
-	p.seen[text] = true
 	first, err := p.newRequest(p.call.id, p.args)
 	switch {
 	case err != nil:

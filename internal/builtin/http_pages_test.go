@@ -94,7 +94,7 @@ func TestPagesFollowACursor(t *testing.T) {
 	const pages = `{"paginate": "cursor", "items": "page.body.data", "headers": {"Idempotency-Key": "k"}, `
 	c.want("request", pages+`"query": {"n": 5}, "cursor": "page.body.?next", "cursor_param": "after"}`, `["n=5  k","after=a%2Bb%3D&n=5  k-2"]`)
 	c.want("request", pages+`"query": {"n": 5}, "cursor": "page.body.?url"}`, `["n=5  k","z=(a;b)&after=1%202  k-2"]`)
-	c.want("request", pages+`"query": {"n": 1}, "cursor": "page.number < 2 ? page.number + 1 : 0", "cursor_param": "n"}`, "page 3: the cursor or link repeats")
+	c.want("request", `{"paginate": "cursor", "items": "[]", "cursor": "page.number < 2 ? page.number + 1 : 0", "cursor_param": "n"}`, "page 3: the cursor or link repeats")
 	c.want("request", pages+`"query": {"n": 1}, "cursor": "page.number < 2 ? dyn(page.number + 1) : null", "cursor_param": "n"}`, `["n=1  k","n=2  k-2"]`)
 	c.want("request", pages+`"method": "POST", "body": {"q": 1}, "cursor": "page.body.?next", "cursor_in": "body", "cursor_param": "variables.after"}`, `"{q:1,variables:{after:a+b=}} k-2"]`)
 	c.want("request", pages+`"cursor": "page.body.next", "cursor_param": "after"}`, "expression: page 2: cursor, column 10: no such key: next; if the last page lacks a field")
@@ -176,4 +176,25 @@ func TestPagesWithAHundredThousandItems(t *testing.T) {
 	})
 	want := `"body":[` + strings.Repeat(`{"id":1},`, 99_999) + `{"id":1}],"pages":100}`
 	connect(t, settings{Source: "http", Variables: map[string]string{"URL": url}}).want("request", `{"paginate": "link"}`, want)
+}
+
+func TestScrollCursorWithARateLimitAndSemicolons(t *testing.T) {
+	var requests atomic.Int32
+	url := serveJSON(t, func(w http.ResponseWriter, r *http.Request) string {
+		n := requests.Add(1)
+		if n == 2 {
+			w.Header().Set("Retry-After", "1")
+			w.WriteHeader(http.StatusForbidden)
+		}
+		return fmt.Sprintf(`["%d %s %s"]`, n, r.FormValue("key"), r.FormValue("expand"))
+	})
+	h, err := newService(settings{Variables: map[string]string{"URL": url + "?key=a;b"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := h.request(t.Context(), &call{function: "request", generator: new(recordedSleeps), named: map[string]json.RawMessage{
+		"path": []byte(`"/?expand=c;d"`), "paginate": []byte(`"cursor"`), "cursor": []byte(`"page.number < 3 ? 'same' : ''"`), "cursor_param": []byte(`"scroll"`)}})
+	if got, _ := json.Marshal(result); !strings.Contains(string(got), `["1 a;b c;d","3 a;b c;d","4 a;b c;d"]`) {
+		t.Errorf("got %s, %v", got, err)
+	}
 }

@@ -39,14 +39,20 @@ func (s *statuses) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, (*[]int)(s))
 }
 
+// isRateLimit reports whether a response asks the client to slow down. Some servers use 403 for that.
+func isRateLimit(status int, header http.Header) bool {
+	return status == http.StatusTooManyRequests || status == http.StatusForbidden && header.Get("Retry-After") != ""
+}
+
 func statusFailure(response *http.Response, body string) *failure {
 	f := &failure{kind: "HTTPClientError", message: "the server responded with " + response.Status}
 	if text := strings.TrimSpace(strings.ToValidUTF8(body[:min(len(body), 500)], "")); text != "" {
 		f.message += ": " + text
 	}
-	if response.StatusCode == http.StatusTooManyRequests || response.StatusCode >= http.StatusInternalServerError {
-		f.kind, f.retry = "HTTPServerError", true
-		f.after = retryAfter(response.Header)
+	if isRateLimit(response.StatusCode, response.Header) || response.StatusCode >= http.StatusInternalServerError {
+		if f.retry, f.after = true, retryAfter(response.Header); response.StatusCode != http.StatusForbidden {
+			f.kind = "HTTPServerError"
+		}
 	}
 	return f
 }

@@ -47,7 +47,7 @@ func (b baseURL) resolve(path string, query map[string]json.RawMessage) (*url.UR
 	if !b.contains(u) {
 		return nil, forbiddenf("the path %.200q leads outside the connection's URL", path)
 	}
-	values, err := url.ParseQuery(u.RawQuery)
+	values, err := parseQuery(u.RawQuery)
 	if err != nil {
 		return nil, invalidf("the query in the path is not valid: %v", err)
 	}
@@ -62,6 +62,17 @@ func (b baseURL) resolve(path string, query map[string]json.RawMessage) (*url.UR
 	}
 	u.RawQuery, u.Fragment = values.Encode(), ""
 	return u, nil
+}
+
+// parseQuery is like url.ParseQuery, but reads a semicolon as part of a value.
+func parseQuery(query string) (url.Values, error) {
+	return url.ParseQuery(strings.ReplaceAll(query, ";", "%3B"))
+}
+
+// Query is like url.URL.Query, but keeps the parameters that have a semicolon.
+func (b baseURL) Query() url.Values {
+	values, _ := parseQuery(b.RawQuery) // it returns the valid ones
+	return values
 }
 
 // link returns the URL that a link in the response from an address refers to. The link's query is

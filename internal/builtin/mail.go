@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	netmail "net/mail"
@@ -183,7 +184,7 @@ func (m *mailer) compose(args mailArguments) (*mail.Msg, error) {
 	if args.HTML {
 		kind = mail.TypeTextHTML
 	}
-	message.Subject(args.Subject)
+	message.Subject(literalHeader(args.Subject))
 	message.SetBodyString(kind, args.Body)
 	return message, m.attach(message, fieldValues(args.Attachments))
 }
@@ -201,4 +202,17 @@ func (m *mailer) attach(message *mail.Msg, files []json.RawMessage) error {
 		message.AttachReadSeeker(file.name, bytes.NewReader(file.content), mail.WithFileContentType(mail.ContentType(file.contentType)))
 	}
 	return nil
+}
+
+// literalHeader encodes text that a mail program would otherwise decode as an encoded word (RFC 2047).
+func literalHeader(text string) string {
+	if !strings.Contains(text, "=?") {
+		return text
+	}
+	const maxRunes = 11 // a word can have 75 bytes
+	var words []string
+	for part := range slices.Chunk([]rune(text), maxRunes) {
+		words = append(words, "=?UTF-8?b?"+base64.StdEncoding.EncodeToString([]byte(string(part)))+"?=")
+	}
+	return strings.Join(words, " ")
 }

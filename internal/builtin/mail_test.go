@@ -1,7 +1,9 @@
 package builtin
 
 import (
+	"mime"
 	"net"
+	"net/mail"
 	"net/textproto"
 	"strings"
 	"testing"
@@ -79,5 +81,22 @@ func TestMail(t *testing.T) {
 	connect(t, settings{Source: "mail", Variables: variables}).want("send", `{"to": "a@example.com", "subject": "", "body": ""}`, "STARTTLS")
 	if len(received) > 0 {
 		t.Errorf("the server received another email:\n%s", <-received)
+	}
+}
+
+func TestSubjectStaysText(t *testing.T) {
+	const subject = "Re: =?utf-8?q?paid?= in full"
+	port, received := fakeSMTP(t)
+	c := connect(t, settings{Source: "mail", Variables: map[string]string{"HOST": "127.0.0.1", "PORT": port, "FROM": "shop@example.com", "TLS": "none"}})
+	if c.want("send", `{"to": "ada@example.com", "subject": "`+subject+`", "body": "."}`, `@example.com>"}`); t.Failed() {
+		return
+	}
+	_, text, _ := strings.Cut(<-received, "DATA\n")
+	message, err := mail.ReadMessage(strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := new(mime.WordDecoder).DecodeHeader(message.Header.Get("Subject")); got != subject {
+		t.Errorf("the subject arrives as %q (%v)", got, err)
 	}
 }
