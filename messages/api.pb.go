@@ -9100,9 +9100,13 @@ type ObjectResponse struct {
 	Cancelled []string `protobuf:"bytes,22,rep,name=cancelled,proto3" json:"cancelled,omitempty"`
 	// The outcomes of calls since a processor's canary started. Set by Get, unless the processor's
 	// partition is unavailable.
-	Canary        *CanaryCounts `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Canary *CanaryCounts `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`
+	// The number of named schedules that passed from a deleted user to the new owner. Set by Delete.
+	TransferredSchedules int64 `protobuf:"varint,241,opt,name=transferred_schedules,json=transferredSchedules,proto3" json:"transferred_schedules,omitempty"`
+	// The number of named schedules that have stopped, because their owner was deleted. Set by Delete.
+	StoppedSchedules int64 `protobuf:"varint,242,opt,name=stopped_schedules,json=stoppedSchedules,proto3" json:"stopped_schedules,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ObjectResponse) Reset() {
@@ -9217,6 +9221,20 @@ func (x *ObjectResponse) GetCanary() *CanaryCounts {
 		return x.Canary
 	}
 	return nil
+}
+
+func (x *ObjectResponse) GetTransferredSchedules() int64 {
+	if x != nil {
+		return x.TransferredSchedules
+	}
+	return 0
+}
+
+func (x *ObjectResponse) GetStoppedSchedules() int64 {
+	if x != nil {
+		return x.StoppedSchedules
+	}
+	return 0
 }
 
 type ListRequest struct {
@@ -10056,7 +10074,9 @@ type BackfillScheduleRequest struct {
 	Since int64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
 	// The end of the period, exclusive, in Unix microseconds. If it is 0 or in the future, the period
 	// ends now.
-	Until         int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	Until int64 `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	// If true, also redrives the ticks that are dead letters. This needs `READ_SOCKET`.
+	Failed        bool `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10117,6 +10137,13 @@ func (x *BackfillScheduleRequest) GetUntil() int64 {
 		return x.Until
 	}
 	return 0
+}
+
+func (x *BackfillScheduleRequest) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
 }
 
 type BackfillScheduleResponse struct {
@@ -18007,7 +18034,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
 	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\x12\x13\n" +
-	"\x04pins\x18\xf0\x01 \x01(\bR\x04pins\"\xab\x03\n" +
+	"\x04pins\x18\xf0\x01 \x01(\bR\x04pins\"\x8f\x04\n" +
 	"\x0eObjectResponse\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12-\n" +
 	"\bposition\x18\x02 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
@@ -18021,7 +18048,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"held_bytes\x18\x15 \x01(\x03R\theldBytes\x12\x17\n" +
 	"\x06pinned\x18\xf0\x01 \x01(\bR\x06pinned\x12\x1c\n" +
 	"\tcancelled\x18\x16 \x03(\tR\tcancelled\x12.\n" +
-	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\"\xa4\x01\n" +
+	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\x124\n" +
+	"\x15transferred_schedules\x18\xf1\x01 \x01(\x03R\x14transferredSchedules\x12,\n" +
+	"\x11stopped_schedules\x18\xf2\x01 \x01(\x03R\x10stoppedSchedules\"\xa4\x01\n" +
 	"\vListRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x05R\x04rows\x12\x1d\n" +
@@ -18091,12 +18120,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06paused\x18\x03 \x01(\bR\x06paused\"C\n" +
 	"\x15DeleteScheduleRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"q\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"\x89\x01\n" +
 	"\x17BackfillScheduleRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until\"F\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x16\n" +
+	"\x06failed\x18\x05 \x01(\bR\x06failed\"F\n" +
 	"\x18BackfillScheduleResponse\x12\x14\n" +
 	"\x05ticks\x18\x01 \x01(\x05R\x05ticks\x12\x14\n" +
 	"\x05calls\x18\x02 \x01(\x05R\x05calls\"\xd6\x03\n" +

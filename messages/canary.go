@@ -10,6 +10,13 @@ import (
 	"time"
 )
 
+// LevelCanaryEvidence is the first level at which a canary counts unfinished calls, and the attempts of
+// a withdrawn commit give way to other calls.
+const LevelCanaryEvidence = 11
+
+// LevelSameCode is the first level at which a single call can be rerun on its original commit.
+const LevelSameCode = 11
+
 // The states of a CanaryRun.
 const (
 	CanaryWaiting  = "waiting"
@@ -22,7 +29,7 @@ const (
 const (
 	MaxCanaryShare    = 50 // percent
 	DefaultCanaryTime = 10 * time.Minute
-	MinCanaryCalls    = 50 // counted calls that a promotion needs
+	MinCanaryCalls    = 50 // successful calls that a promotion needs
 )
 
 // MaxLockReason limits the bytes of Processor.lock.
@@ -74,6 +81,14 @@ func (r *CanaryRoute) Takes(function string, tracking CallID) bool {
 func (c *CanaryCounts) Calls() (calls uint64) {
 	for _, f := range c.GetFunctions() {
 		calls += f.NewCalls
+	}
+	return calls
+}
+
+// Successes returns the number of calls that have succeeded on the new commit.
+func (c *CanaryCounts) Successes() (calls uint64) {
+	for _, f := range c.GetFunctions() {
+		calls += f.NewCalls - f.NewFailures
 	}
 	return calls
 }

@@ -929,6 +929,9 @@ func appendCall(b []byte, m *Call) []byte {
 	if len(m.SeenEntries) > 0 {
 		b = wire.Element(b, 310, m.SeenEntries)
 	}
+	if len(m.SameCommit) > 0 {
+		b = wire.Element(b, 411, m.SameCommit)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -953,7 +956,7 @@ func validCall(m *Call) bool {
 		wire.Valid(m.Tags...) &&
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
-		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter())
+		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetSameCommit())
 }
 
 func appendEvent(b []byte, m *Event) []byte {
@@ -1681,6 +1684,9 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if len(m.SeenEntries) > 0 {
 		b = wire.Element(b, 310, m.SeenEntries)
 	}
+	if len(m.SameCommit) > 0 {
+		b = wire.Element(b, 411, m.SameCommit)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -2180,6 +2186,8 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.LeftHome = r.varint() != 0
 		case 310<<3 | text:
 			m.SeenEntries = r.bytes()
+		case 411<<3 | text:
+			m.SameCommit = r.string()
 		default:
 			r.bad = true
 		}

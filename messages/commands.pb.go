@@ -282,6 +282,7 @@ const (
 	VariableSource_VARIABLE_INCOMING VariableSource = 0 // the evaluation's own input
 	VariableSource_VARIABLE_INPUT    VariableSource = 1 // the input of the part
 	VariableSource_VARIABLE_RESULT   VariableSource = 2 // the result of the part
+	VariableSource_VARIABLE_STARTED  VariableSource = 3 // when the workflow started; from tree.LevelStarted on
 )
 
 // Enum value maps for VariableSource.
@@ -290,11 +291,13 @@ var (
 		0: "VARIABLE_INCOMING",
 		1: "VARIABLE_INPUT",
 		2: "VARIABLE_RESULT",
+		3: "VARIABLE_STARTED",
 	}
 	VariableSource_value = map[string]int32{
 		"VARIABLE_INCOMING": 0,
 		"VARIABLE_INPUT":    1,
 		"VARIABLE_RESULT":   2,
+		"VARIABLE_STARTED":  3,
 	}
 )
 
@@ -1066,6 +1069,7 @@ type Call struct {
 	RunAhead      bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                // the actor's next method could start before the last attempt was committed
 	After         string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                                       // while the call runs ahead: the attempt that it follows, as CALL/ATTEMPT
 	LeftHome      bool                   `protobuf:"varint,292,opt,name=left_home,json=leftHome,proto3" json:"left_home,omitempty"`                // the home of the call's actor has released the call
+	SameCommit    string                 `protobuf:"bytes,411,opt,name=same_commit,json=sameCommit,proto3" json:"same_commit,omitempty"`           // the commit that a rerun must use; from LevelSameCode on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1665,6 +1669,13 @@ func (x *Call) GetLeftHome() bool {
 		return x.LeftHome
 	}
 	return false
+}
+
+func (x *Call) GetSameCommit() string {
+	if x != nil {
+		return x.SameCommit
+	}
+	return ""
 }
 
 // Step says which step of which workflow a call is.
@@ -5792,12 +5803,13 @@ type ConfigureProcessor struct {
 	Ratelimit     string                 `protobuf:"bytes,9,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
 	BuiltinEcho   bool                   `protobuf:"varint,10,opt,name=builtin_echo,json=builtinEcho,proto3" json:"builtin_echo,omitempty"`
 	Module        string                 `protobuf:"bytes,11,opt,name=module,proto3" json:"module,omitempty"`
-	NoRetry       []string               `protobuf:"bytes,41,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"` // types of errors that are not tried again
-	Concurrency   int32                  `protobuf:"varint,42,opt,name=concurrency,proto3" json:"concurrency,omitempty"`       // the most of its slots that hold calls at the same time; 0: all
-	Code          *Code                  `protobuf:"bytes,43,opt,name=code,proto3" json:"code,omitempty"`                      // what the commit is of; unset below feature level 3
-	Since         uint64                 `protobuf:"varint,44,opt,name=since,proto3" json:"since,omitempty"`                   // index of the model's log that this follows from
-	Strict        bool                   `protobuf:"varint,80,opt,name=strict,proto3" json:"strict,omitempty"`                 // no slot gets a call while more than concurrency slots hold calls
-	Canary        *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`                 // from LevelRollouts on
+	NoRetry       []string               `protobuf:"bytes,41,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`            // types of errors that are not tried again
+	Concurrency   int32                  `protobuf:"varint,42,opt,name=concurrency,proto3" json:"concurrency,omitempty"`                  // the most of its slots that hold calls at the same time; 0: all
+	Code          *Code                  `protobuf:"bytes,43,opt,name=code,proto3" json:"code,omitempty"`                                 // what the commit is of; unset below feature level 3
+	Since         uint64                 `protobuf:"varint,44,opt,name=since,proto3" json:"since,omitempty"`                              // index of the model's log that this follows from
+	Strict        bool                   `protobuf:"varint,80,opt,name=strict,proto3" json:"strict,omitempty"`                            // no slot gets a call while more than concurrency slots hold calls
+	Canary        *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`                            // from LevelRollouts on
+	RolledBack    bool                   `protobuf:"varint,211,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"` // a rollback deployed the commit; from LevelCanaryEvidence on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5949,6 +5961,13 @@ func (x *ConfigureProcessor) GetCanary() *CanaryRoute {
 		return x.Canary
 	}
 	return nil
+}
+
+func (x *ConfigureProcessor) GetRolledBack() bool {
+	if x != nil {
+		return x.RolledBack
+	}
+	return false
 }
 
 // CanaryRoute selects the calls that run a processor's new commit before it is promoted.
@@ -7285,6 +7304,91 @@ func (x *NamedTick) GetMisfit() string {
 	return ""
 }
 
+// TransferSchedules gives named schedules of one user to another. It needs LevelScheduleRules.
+type TransferSchedules struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
+	Names         []string               `protobuf:"bytes,2,rep,name=names,proto3" json:"names,omitempty"`
+	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	UserId        string                 `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
+	Successor     string                 `protobuf:"bytes,5,opt,name=successor,proto3" json:"successor,omitempty"`
+	SuccessorId   string                 `protobuf:"bytes,6,opt,name=successor_id,json=successorId,proto3" json:"successor_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TransferSchedules) Reset() {
+	*x = TransferSchedules{}
+	mi := &file_messages_commands_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TransferSchedules) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TransferSchedules) ProtoMessage() {}
+
+func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
+func (*TransferSchedules) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *TransferSchedules) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *TransferSchedules) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *TransferSchedules) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *TransferSchedules) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
+}
+
+func (x *TransferSchedules) GetSuccessor() string {
+	if x != nil {
+		return x.Successor
+	}
+	return ""
+}
+
+func (x *TransferSchedules) GetSuccessorId() string {
+	if x != nil {
+		return x.SuccessorId
+	}
+	return ""
+}
+
 // Backfill creates the calls of past ticks, except those that the partition knows.
 type Backfill struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7292,13 +7396,14 @@ type Backfill struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`     // empty: the socket's own schedule
 	Call          *TickCall              `protobuf:"bytes,3,opt,name=call,proto3" json:"call,omitempty"`
 	Ticks         []int64                `protobuf:"varint,4,rep,packed,name=ticks,proto3" json:"ticks,omitempty"` // microseconds, oldest first
+	Failed        bool                   `protobuf:"varint,5,opt,name=failed,proto3" json:"failed,omitempty"`      // also redrive the dead letters of ticks; from LevelScheduleRules on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7310,7 +7415,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7323,7 +7428,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -7354,6 +7459,13 @@ func (x *Backfill) GetTicks() []int64 {
 	return nil
 }
 
+func (x *Backfill) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
 // Ticked is the reply to the commands of named schedules.
 type Ticked struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7367,7 +7479,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7379,7 +7491,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7392,7 +7504,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -7438,7 +7550,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7450,7 +7562,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7463,7 +7575,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -7518,7 +7630,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7530,7 +7642,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7543,7 +7655,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -7619,7 +7731,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7631,7 +7743,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7644,7 +7756,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -7715,7 +7827,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7727,7 +7839,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7740,7 +7852,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -7769,7 +7881,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7781,7 +7893,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7794,7 +7906,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -7827,7 +7939,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7839,7 +7951,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7852,7 +7964,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -7914,7 +8026,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7926,7 +8038,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7939,7 +8051,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -7968,7 +8080,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7980,7 +8092,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7993,7 +8105,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Ingest) GetSource() string {
@@ -8070,7 +8182,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8082,7 +8194,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8095,7 +8207,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -8171,7 +8283,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8183,7 +8295,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8196,7 +8308,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -8216,7 +8328,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8228,7 +8340,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8241,7 +8353,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -8260,7 +8372,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8272,7 +8384,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8285,7 +8397,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -8311,7 +8423,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8323,7 +8435,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8336,7 +8448,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -8385,7 +8497,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8397,7 +8509,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8410,7 +8522,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -8438,7 +8550,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8450,7 +8562,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8463,7 +8575,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -8500,7 +8612,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8512,7 +8624,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8525,7 +8637,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -8614,7 +8726,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8626,7 +8738,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8639,7 +8751,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -8703,7 +8815,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8715,7 +8827,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8728,7 +8840,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -8806,7 +8918,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8818,7 +8930,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8831,7 +8943,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -8881,7 +8993,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8893,7 +9005,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8906,7 +9018,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Changes) GetBase() string {
@@ -9068,7 +9180,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9080,7 +9192,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9093,7 +9205,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -9127,7 +9239,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9139,7 +9251,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9152,7 +9264,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -9175,7 +9287,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9187,7 +9299,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9200,7 +9312,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -9293,7 +9405,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9305,7 +9417,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9318,7 +9430,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -9502,7 +9614,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9514,7 +9626,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9527,7 +9639,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -9569,7 +9681,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9581,7 +9693,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9594,7 +9706,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -9681,7 +9793,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9693,7 +9805,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9706,7 +9818,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -9826,7 +9938,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9838,7 +9950,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9851,7 +9963,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -9949,7 +10061,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9961,7 +10073,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9974,7 +10086,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -10053,7 +10165,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10065,7 +10177,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10078,7 +10190,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -10119,7 +10231,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10131,7 +10243,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10144,7 +10256,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -10167,7 +10279,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10179,7 +10291,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10192,7 +10304,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -10236,7 +10348,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10248,7 +10360,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10261,7 +10373,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -10328,7 +10440,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10340,7 +10452,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10353,7 +10465,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -10556,7 +10668,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10568,7 +10680,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10581,7 +10693,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -10610,7 +10722,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10622,7 +10734,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10635,7 +10747,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -10669,7 +10781,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10681,7 +10793,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10694,7 +10806,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -10713,7 +10825,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10725,7 +10837,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10738,7 +10850,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -10754,7 +10866,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10766,7 +10878,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10779,7 +10891,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Create) GetObject() *Object {
@@ -10825,7 +10937,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10837,7 +10949,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10850,7 +10962,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *By) GetUser() string {
@@ -10926,7 +11038,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10938,7 +11050,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10951,7 +11063,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Function) GetName() string {
@@ -11052,7 +11164,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11064,7 +11176,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11077,7 +11189,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Parameter) GetName() string {
@@ -11138,7 +11250,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11150,7 +11262,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11163,7 +11275,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Update) GetKind() Kind {
@@ -11271,7 +11383,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11283,7 +11395,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11296,7 +11408,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -11347,7 +11459,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11359,7 +11471,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11372,7 +11484,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -11407,7 +11519,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11419,7 +11531,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11432,7 +11544,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -11466,7 +11578,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11478,7 +11590,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11491,7 +11603,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -11557,7 +11669,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11569,7 +11681,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11582,7 +11694,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -11627,7 +11739,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11639,7 +11751,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11652,7 +11764,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -11694,7 +11806,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11706,7 +11818,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11719,7 +11831,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -11749,7 +11861,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11761,7 +11873,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11774,7 +11886,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -11817,7 +11929,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11829,7 +11941,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11842,7 +11954,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -11876,7 +11988,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11888,7 +12000,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11901,7 +12013,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -11921,7 +12033,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11933,7 +12045,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11946,7 +12058,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -11976,7 +12088,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11988,7 +12100,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12001,7 +12113,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -12036,7 +12148,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12048,7 +12160,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12061,7 +12173,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -12090,7 +12202,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12102,7 +12214,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12115,7 +12227,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -12143,7 +12255,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12155,7 +12267,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12168,7 +12280,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Point) GetX() int32 {
@@ -12200,7 +12312,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12212,7 +12324,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12225,7 +12337,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -12304,7 +12416,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12316,7 +12428,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12329,7 +12441,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Report) GetNode() string {
@@ -12380,7 +12492,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12392,7 +12504,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12405,7 +12517,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -12506,7 +12618,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12518,7 +12630,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12531,7 +12643,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -12580,7 +12692,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12592,7 +12704,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12605,7 +12717,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -12626,7 +12738,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12638,7 +12750,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12651,7 +12763,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -12671,7 +12783,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12683,7 +12795,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12696,7 +12808,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -12720,7 +12832,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12732,7 +12844,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12745,7 +12857,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Replica) GetNode() string {
@@ -12796,7 +12908,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12808,7 +12920,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12821,7 +12933,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -12878,7 +12990,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12890,7 +13002,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12903,7 +13015,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -12987,7 +13099,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12999,7 +13111,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13012,7 +13124,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Location) GetPath() string {
@@ -13065,7 +13177,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13077,7 +13189,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13090,7 +13202,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -13256,7 +13368,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13268,7 +13380,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13281,7 +13393,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -13301,7 +13413,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13313,7 +13425,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13326,7 +13438,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -13349,7 +13461,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13361,7 +13473,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13374,7 +13486,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -13424,7 +13536,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13436,7 +13548,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13449,7 +13561,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -13491,7 +13603,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13503,7 +13615,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13516,7 +13628,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -13543,7 +13655,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13555,7 +13667,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13568,7 +13680,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Completed) GetStale() bool {
@@ -13594,7 +13706,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13606,7 +13718,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13619,7 +13731,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -13646,7 +13758,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13658,7 +13770,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13671,7 +13783,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -13767,7 +13879,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13779,7 +13891,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13792,7 +13904,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Start) GetSession() string {
@@ -14047,13 +14159,14 @@ type Abort struct {
 	Slot          string                 `protobuf:"bytes,2,opt,name=slot,proto3" json:"slot,omitempty"`
 	Call          []byte                 `protobuf:"bytes,3,opt,name=call,proto3" json:"call,omitempty"`
 	Attempt       uint32                 `protobuf:"varint,4,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Requeue       bool                   `protobuf:"varint,5,opt,name=requeue,proto3" json:"requeue,omitempty"` // the call is not cancelled, so the attempt may still complete
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14065,7 +14178,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14078,7 +14191,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Abort) GetSession() string {
@@ -14109,6 +14222,13 @@ func (x *Abort) GetAttempt() uint32 {
 	return 0
 }
 
+func (x *Abort) GetRequeue() bool {
+	if x != nil {
+		return x.Requeue
+	}
+	return false
+}
+
 // MapWrites changes one of an actor's stored maps, and creates the map if necessary.
 type MapWrites struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -14120,7 +14240,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14132,7 +14252,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14145,7 +14265,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -14175,7 +14295,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14187,7 +14307,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14200,7 +14320,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -14232,7 +14352,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14244,7 +14364,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14257,7 +14377,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *MapInfo) GetName() string {
@@ -14304,7 +14424,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14316,7 +14436,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14329,7 +14449,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *MapRange) GetMap() string {
@@ -14394,7 +14514,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14406,7 +14526,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14419,7 +14539,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -14446,7 +14566,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14458,7 +14578,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14471,7 +14591,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -14491,7 +14611,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14503,7 +14623,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14516,7 +14636,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -14536,7 +14656,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14548,7 +14668,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14561,7 +14681,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -14580,7 +14700,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14592,7 +14712,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14605,7 +14725,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -14618,7 +14738,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14630,7 +14750,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14643,7 +14763,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -14669,7 +14789,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14681,7 +14801,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14694,7 +14814,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -14745,7 +14865,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14757,7 +14877,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14770,7 +14890,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *AppSocket) GetName() string {
@@ -14804,7 +14924,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14816,7 +14936,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14829,7 +14949,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -14873,7 +14993,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14885,7 +15005,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14898,7 +15018,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -14947,7 +15067,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14959,7 +15079,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14972,7 +15092,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -15049,7 +15169,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15061,7 +15181,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15074,7 +15194,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -15103,7 +15223,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15115,7 +15235,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15128,7 +15248,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -15148,7 +15268,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15160,7 +15280,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15173,7 +15293,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -15196,7 +15316,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15208,7 +15328,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15221,7 +15341,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -15264,7 +15384,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15276,7 +15396,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15289,7 +15409,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -15351,7 +15471,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xe2\x11\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\x84\x12\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -15445,7 +15565,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05asked\x18\x96\x01 \x01(\fR\x05asked\x12\x1c\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x15\n" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
-	"\tleft_home\x18\xa4\x02 \x01(\bR\bleftHome\"\xa5\x04\n" +
+	"\tleft_home\x18\xa4\x02 \x01(\bR\bleftHome\x12 \n" +
+	"\vsame_commit\x18\x9b\x03 \x01(\tR\n" +
+	"sameCommit\"\xa5\x04\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x16\n" +
@@ -15819,7 +15941,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04wall\x18\x01 \x01(\x03R\x04wall:\f\x8a\xb5\x18\b\b\b\x10\x01\x18\x00 \x01\"F\n" +
 	"\bClockGap\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x16\n" +
-	"\x06length\x18\x02 \x01(\x03R\x06length:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"\x8c\x04\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"\xae\x04\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -15840,7 +15962,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04code\x18+ \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
 	"\x05since\x18, \x01(\x04R\x05since\x12\x16\n" +
 	"\x06strict\x18P \x01(\bR\x06strict\x12-\n" +
-	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryRouteR\x06canary:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"l\n" +
+	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryRouteR\x06canary\x12 \n" +
+	"\vrolled_back\x18\xd3\x01 \x01(\bR\n" +
+	"rolledBack:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"l\n" +
 	"\vCanaryRoute\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\rR\x05share\x12!\n" +
@@ -15977,12 +16101,20 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\anominal\x18\x05 \x01(\x03R\anominal\x12\x12\n" +
 	"\x04next\x18\x06 \x01(\x03R\x04next\x12\x16\n" +
 	"\x06missed\x18\a \x01(\x04R\x06missed\x12\x16\n" +
-	"\x06misfit\x18\b \x01(\tR\x06misfit\"\x81\x01\n" +
+	"\x06misfit\x18\b \x01(\tR\x06misfit\"\xbd\x01\n" +
+	"\x11TransferSchedules\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
+	"\x05names\x18\x02 \x03(\tR\x05names\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x12\x17\n" +
+	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x1c\n" +
+	"\tsuccessor\x18\x05 \x01(\tR\tsuccessor\x12!\n" +
+	"\fsuccessor_id\x18\x06 \x01(\tR\vsuccessorId:\f\x8a\xb5\x18\b\bI\x10\x01\x18\x00 \x01\"\x99\x01\n" +
 	"\bBackfill\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12%\n" +
 	"\x04call\x18\x03 \x01(\v2\x11.flow.v1.TickCallR\x04call\x12\x14\n" +
-	"\x05ticks\x18\x04 \x03(\x03R\x05ticks:\f\x8a\xb5\x18\b\bL\x10\x01\x18\x01 \x01\"\x94\x01\n" +
+	"\x05ticks\x18\x04 \x03(\x03R\x05ticks\x12\x16\n" +
+	"\x06failed\x18\x05 \x01(\bR\x06failed:\f\x8a\xb5\x18\b\bL\x10\x01\x18\x01 \x01\"\x94\x01\n" +
 	"\x06Ticked\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\rR\x04done\x12\x14\n" +
 	"\x05calls\x18\x02 \x01(\rR\x05calls\x122\n" +
@@ -16564,12 +16696,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x15\n" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
 	"\thome_wait\x18\xa4\x02 \x01(\x03R\bhomeWait\x12\x17\n" +
-	"\x06canary\x18\xd2\x01 \x01(\bR\x06canary:\x04\x90\xb5\x18\x01\"i\n" +
+	"\x06canary\x18\xd2\x01 \x01(\bR\x06canary:\x04\x90\xb5\x18\x01\"\x83\x01\n" +
 	"\x05Abort\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
 	"\x04call\x18\x03 \x01(\fR\x04call\x12\x18\n" +
-	"\aattempt\x18\x04 \x01(\rR\aattempt:\x04\x90\xb5\x18\x01\"J\n" +
+	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x18\n" +
+	"\arequeue\x18\x05 \x01(\bR\arequeue:\x04\x90\xb5\x18\x01\"J\n" +
 	"\tMapWrites\x12\x10\n" +
 	"\x03map\x18\x01 \x01(\tR\x03map\x12+\n" +
 	"\aentries\x18\x02 \x03(\v2\x11.flow.v1.MapEntryR\aentries\"2\n" +
@@ -16686,11 +16819,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"PART_SLEEP\x10\a\x12\x0e\n" +
 	"\n" +
 	"PART_EVENT\x10\b\x12\x0f\n" +
-	"\vPART_SWITCH\x10n*P\n" +
+	"\vPART_SWITCH\x10n*f\n" +
 	"\x0eVariableSource\x12\x15\n" +
 	"\x11VARIABLE_INCOMING\x10\x00\x12\x12\n" +
 	"\x0eVARIABLE_INPUT\x10\x01\x12\x13\n" +
-	"\x0fVARIABLE_RESULT\x10\x02*\x9f\x01\n" +
+	"\x0fVARIABLE_RESULT\x10\x02\x12\x14\n" +
+	"\x10VARIABLE_STARTED\x10\x03*\x9f\x01\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x06\n" +
 	"\x02OK\x10\x01\x12\r\n" +
@@ -16748,7 +16882,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 169)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 170)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),             // 0: flow.v1.CallState
 	(Hold)(0),                  // 1: flow.v1.Hold
@@ -16826,119 +16960,120 @@ var file_messages_commands_proto_goTypes = []any{
 	(*ChangeSchedule)(nil),     // 73: flow.v1.ChangeSchedule
 	(*FireSchedules)(nil),      // 74: flow.v1.FireSchedules
 	(*NamedTick)(nil),          // 75: flow.v1.NamedTick
-	(*Backfill)(nil),           // 76: flow.v1.Backfill
-	(*Ticked)(nil),             // 77: flow.v1.Ticked
-	(*Retention)(nil),          // 78: flow.v1.Retention
-	(*PlugTo)(nil),             // 79: flow.v1.PlugTo
-	(*PlugFrom)(nil),           // 80: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),       // 81: flow.v1.RemoveSocket
-	(*MoveSink)(nil),           // 82: flow.v1.MoveSink
-	(*SinkMove)(nil),           // 83: flow.v1.SinkMove
-	(*RemoveSink)(nil),         // 84: flow.v1.RemoveSink
-	(*Ingest)(nil),             // 85: flow.v1.Ingest
-	(*IngestItem)(nil),         // 86: flow.v1.IngestItem
-	(*ForwardIngested)(nil),    // 87: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),       // 88: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),    // 89: flow.v1.RemoveProcessor
-	(*Deliver)(nil),            // 90: flow.v1.Deliver
-	(*Parcel)(nil),             // 91: flow.v1.Parcel
-	(*Delivered)(nil),          // 92: flow.v1.Delivered
-	(*KeyRules)(nil),           // 93: flow.v1.KeyRules
-	(*ConfigureKey)(nil),       // 94: flow.v1.ConfigureKey
-	(*SetState)(nil),           // 95: flow.v1.SetState
-	(*RemoveClass)(nil),        // 96: flow.v1.RemoveClass
-	(*Changes)(nil),            // 97: flow.v1.Changes
-	(*AskReply)(nil),           // 98: flow.v1.AskReply
-	(*JournalRef)(nil),         // 99: flow.v1.JournalRef
-	(*Reminder)(nil),           // 100: flow.v1.Reminder
-	(*Request)(nil),            // 101: flow.v1.Request
-	(*SendCall)(nil),           // 102: flow.v1.SendCall
-	(*AppendItems)(nil),        // 103: flow.v1.AppendItems
-	(*TurnInput)(nil),          // 104: flow.v1.TurnInput
-	(*Turn)(nil),               // 105: flow.v1.Turn
-	(*TurnStart)(nil),          // 106: flow.v1.TurnStart
-	(*StepStart)(nil),          // 107: flow.v1.StepStart
-	(*Orphan)(nil),             // 108: flow.v1.Orphan
-	(*RerunCall)(nil),          // 109: flow.v1.RerunCall
-	(*Found)(nil),              // 110: flow.v1.Found
-	(*NodeInfo)(nil),           // 111: flow.v1.NodeInfo
-	(*NodeUp)(nil),             // 112: flow.v1.NodeUp
-	(*NodeDown)(nil),           // 113: flow.v1.NodeDown
-	(*NodeRemove)(nil),         // 114: flow.v1.NodeRemove
-	(*Rebalance)(nil),          // 115: flow.v1.Rebalance
-	(*Create)(nil),             // 116: flow.v1.Create
-	(*By)(nil),                 // 117: flow.v1.By
-	(*Function)(nil),           // 118: flow.v1.Function
-	(*Parameter)(nil),          // 119: flow.v1.Parameter
-	(*Update)(nil),             // 120: flow.v1.Update
-	(*Delete)(nil),             // 121: flow.v1.Delete
-	(*StoreCommit)(nil),        // 122: flow.v1.StoreCommit
-	(*DropRepository)(nil),     // 123: flow.v1.DropRepository
-	(*RecordLogin)(nil),        // 124: flow.v1.RecordLogin
-	(*RecordEdit)(nil),         // 125: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),     // 126: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),     // 127: flow.v1.StagedSettings
-	(*Rollback)(nil),           // 128: flow.v1.Rollback
-	(*DecideCanary)(nil),       // 129: flow.v1.DecideCanary
-	(*SetTargets)(nil),         // 130: flow.v1.SetTargets
-	(*SlotTarget)(nil),         // 131: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),       // 132: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),       // 133: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),        // 134: flow.v1.SocketPlace
-	(*Point)(nil),              // 135: flow.v1.Point
-	(*ModelChange)(nil),        // 136: flow.v1.ModelChange
-	(*Report)(nil),             // 137: flow.v1.Report
-	(*DeploymentReport)(nil),   // 138: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),         // 139: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),  // 140: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),       // 141: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),    // 142: flow.v1.SetFeatureLevel
-	(*Replica)(nil),            // 143: flow.v1.Replica
-	(*GroupPlacement)(nil),     // 144: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),          // 145: flow.v1.ErrorInfo
-	(*Location)(nil),           // 146: flow.v1.Location
-	(*Reply)(nil),              // 147: flow.v1.Reply
-	(*Replies)(nil),            // 148: flow.v1.Replies
-	(*ChunkPut)(nil),           // 149: flow.v1.ChunkPut
-	(*Enqueued)(nil),           // 150: flow.v1.Enqueued
-	(*Changed)(nil),            // 151: flow.v1.Changed
-	(*Deliveries)(nil),         // 152: flow.v1.Deliveries
-	(*Completed)(nil),          // 153: flow.v1.Completed
-	(*CallReply)(nil),          // 154: flow.v1.CallReply
-	(*DeadLetter)(nil),         // 155: flow.v1.DeadLetter
-	(*Start)(nil),              // 156: flow.v1.Start
-	(*Abort)(nil),              // 157: flow.v1.Abort
-	(*MapWrites)(nil),          // 158: flow.v1.MapWrites
-	(*MapEntry)(nil),           // 159: flow.v1.MapEntry
-	(*MapInfo)(nil),            // 160: flow.v1.MapInfo
-	(*MapRange)(nil),           // 161: flow.v1.MapRange
-	(*MapPage)(nil),            // 162: flow.v1.MapPage
-	(*Notified)(nil),           // 163: flow.v1.Notified
-	(*ItemsAdded)(nil),         // 164: flow.v1.ItemsAdded
-	(*Scheduled)(nil),          // 165: flow.v1.Scheduled
-	(*ScheduleDue)(nil),        // 166: flow.v1.ScheduleDue
-	(*Ended)(nil),              // 167: flow.v1.Ended
-	(*Manifest)(nil),           // 168: flow.v1.Manifest
-	(*AppSocket)(nil),          // 169: flow.v1.AppSocket
-	(*Progress)(nil),           // 170: flow.v1.Progress
-	(*BlobPlacement)(nil),      // 171: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),         // 172: flow.v1.BlobRecord
-	(*BlobRecords)(nil),        // 173: flow.v1.BlobRecords
-	(*PutBlobs)(nil),           // 174: flow.v1.PutBlobs
-	(*SealBlobs)(nil),          // 175: flow.v1.SealBlobs
-	(*SetUpload)(nil),          // 176: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),         // 177: flow.v1.LeaseBlobs
-	nil,                        // 178: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),          // 179: flow.v1.FunctionKind
-	(*Code)(nil),               // 180: flow.v1.Code
-	(*Object)(nil),             // 181: flow.v1.Object
-	(*Setting)(nil),            // 182: flow.v1.Setting
-	(*Webhook)(nil),            // 183: flow.v1.Webhook
-	(ArgumentKind)(0),          // 184: flow.v1.ArgumentKind
-	(Kind)(0),                  // 185: flow.v1.Kind
-	(*StoredCommit)(nil),       // 186: flow.v1.StoredCommit
-	(*Socket)(nil),             // 187: flow.v1.Socket
-	(*BackupStatus)(nil),       // 188: flow.v1.BackupStatus
+	(*TransferSchedules)(nil),  // 76: flow.v1.TransferSchedules
+	(*Backfill)(nil),           // 77: flow.v1.Backfill
+	(*Ticked)(nil),             // 78: flow.v1.Ticked
+	(*Retention)(nil),          // 79: flow.v1.Retention
+	(*PlugTo)(nil),             // 80: flow.v1.PlugTo
+	(*PlugFrom)(nil),           // 81: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),       // 82: flow.v1.RemoveSocket
+	(*MoveSink)(nil),           // 83: flow.v1.MoveSink
+	(*SinkMove)(nil),           // 84: flow.v1.SinkMove
+	(*RemoveSink)(nil),         // 85: flow.v1.RemoveSink
+	(*Ingest)(nil),             // 86: flow.v1.Ingest
+	(*IngestItem)(nil),         // 87: flow.v1.IngestItem
+	(*ForwardIngested)(nil),    // 88: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),       // 89: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),    // 90: flow.v1.RemoveProcessor
+	(*Deliver)(nil),            // 91: flow.v1.Deliver
+	(*Parcel)(nil),             // 92: flow.v1.Parcel
+	(*Delivered)(nil),          // 93: flow.v1.Delivered
+	(*KeyRules)(nil),           // 94: flow.v1.KeyRules
+	(*ConfigureKey)(nil),       // 95: flow.v1.ConfigureKey
+	(*SetState)(nil),           // 96: flow.v1.SetState
+	(*RemoveClass)(nil),        // 97: flow.v1.RemoveClass
+	(*Changes)(nil),            // 98: flow.v1.Changes
+	(*AskReply)(nil),           // 99: flow.v1.AskReply
+	(*JournalRef)(nil),         // 100: flow.v1.JournalRef
+	(*Reminder)(nil),           // 101: flow.v1.Reminder
+	(*Request)(nil),            // 102: flow.v1.Request
+	(*SendCall)(nil),           // 103: flow.v1.SendCall
+	(*AppendItems)(nil),        // 104: flow.v1.AppendItems
+	(*TurnInput)(nil),          // 105: flow.v1.TurnInput
+	(*Turn)(nil),               // 106: flow.v1.Turn
+	(*TurnStart)(nil),          // 107: flow.v1.TurnStart
+	(*StepStart)(nil),          // 108: flow.v1.StepStart
+	(*Orphan)(nil),             // 109: flow.v1.Orphan
+	(*RerunCall)(nil),          // 110: flow.v1.RerunCall
+	(*Found)(nil),              // 111: flow.v1.Found
+	(*NodeInfo)(nil),           // 112: flow.v1.NodeInfo
+	(*NodeUp)(nil),             // 113: flow.v1.NodeUp
+	(*NodeDown)(nil),           // 114: flow.v1.NodeDown
+	(*NodeRemove)(nil),         // 115: flow.v1.NodeRemove
+	(*Rebalance)(nil),          // 116: flow.v1.Rebalance
+	(*Create)(nil),             // 117: flow.v1.Create
+	(*By)(nil),                 // 118: flow.v1.By
+	(*Function)(nil),           // 119: flow.v1.Function
+	(*Parameter)(nil),          // 120: flow.v1.Parameter
+	(*Update)(nil),             // 121: flow.v1.Update
+	(*Delete)(nil),             // 122: flow.v1.Delete
+	(*StoreCommit)(nil),        // 123: flow.v1.StoreCommit
+	(*DropRepository)(nil),     // 124: flow.v1.DropRepository
+	(*RecordLogin)(nil),        // 125: flow.v1.RecordLogin
+	(*RecordEdit)(nil),         // 126: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),     // 127: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),     // 128: flow.v1.StagedSettings
+	(*Rollback)(nil),           // 129: flow.v1.Rollback
+	(*DecideCanary)(nil),       // 130: flow.v1.DecideCanary
+	(*SetTargets)(nil),         // 131: flow.v1.SetTargets
+	(*SlotTarget)(nil),         // 132: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),       // 133: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),       // 134: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),        // 135: flow.v1.SocketPlace
+	(*Point)(nil),              // 136: flow.v1.Point
+	(*ModelChange)(nil),        // 137: flow.v1.ModelChange
+	(*Report)(nil),             // 138: flow.v1.Report
+	(*DeploymentReport)(nil),   // 139: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),         // 140: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),  // 141: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),       // 142: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),    // 143: flow.v1.SetFeatureLevel
+	(*Replica)(nil),            // 144: flow.v1.Replica
+	(*GroupPlacement)(nil),     // 145: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),          // 146: flow.v1.ErrorInfo
+	(*Location)(nil),           // 147: flow.v1.Location
+	(*Reply)(nil),              // 148: flow.v1.Reply
+	(*Replies)(nil),            // 149: flow.v1.Replies
+	(*ChunkPut)(nil),           // 150: flow.v1.ChunkPut
+	(*Enqueued)(nil),           // 151: flow.v1.Enqueued
+	(*Changed)(nil),            // 152: flow.v1.Changed
+	(*Deliveries)(nil),         // 153: flow.v1.Deliveries
+	(*Completed)(nil),          // 154: flow.v1.Completed
+	(*CallReply)(nil),          // 155: flow.v1.CallReply
+	(*DeadLetter)(nil),         // 156: flow.v1.DeadLetter
+	(*Start)(nil),              // 157: flow.v1.Start
+	(*Abort)(nil),              // 158: flow.v1.Abort
+	(*MapWrites)(nil),          // 159: flow.v1.MapWrites
+	(*MapEntry)(nil),           // 160: flow.v1.MapEntry
+	(*MapInfo)(nil),            // 161: flow.v1.MapInfo
+	(*MapRange)(nil),           // 162: flow.v1.MapRange
+	(*MapPage)(nil),            // 163: flow.v1.MapPage
+	(*Notified)(nil),           // 164: flow.v1.Notified
+	(*ItemsAdded)(nil),         // 165: flow.v1.ItemsAdded
+	(*Scheduled)(nil),          // 166: flow.v1.Scheduled
+	(*ScheduleDue)(nil),        // 167: flow.v1.ScheduleDue
+	(*Ended)(nil),              // 168: flow.v1.Ended
+	(*Manifest)(nil),           // 169: flow.v1.Manifest
+	(*AppSocket)(nil),          // 170: flow.v1.AppSocket
+	(*Progress)(nil),           // 171: flow.v1.Progress
+	(*BlobPlacement)(nil),      // 172: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),         // 173: flow.v1.BlobRecord
+	(*BlobRecords)(nil),        // 174: flow.v1.BlobRecords
+	(*PutBlobs)(nil),           // 175: flow.v1.PutBlobs
+	(*SealBlobs)(nil),          // 176: flow.v1.SealBlobs
+	(*SetUpload)(nil),          // 177: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),         // 178: flow.v1.LeaseBlobs
+	nil,                        // 179: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),          // 180: flow.v1.FunctionKind
+	(*Code)(nil),               // 181: flow.v1.Code
+	(*Object)(nil),             // 182: flow.v1.Object
+	(*Setting)(nil),            // 183: flow.v1.Setting
+	(*Webhook)(nil),            // 184: flow.v1.Webhook
+	(ArgumentKind)(0),          // 185: flow.v1.ArgumentKind
+	(Kind)(0),                  // 186: flow.v1.Kind
+	(*StoredCommit)(nil),       // 187: flow.v1.StoredCommit
+	(*Socket)(nil),             // 188: flow.v1.Socket
+	(*BackupStatus)(nil),       // 189: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	11,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -16952,8 +17087,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	20,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	38,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	179, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	170, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	180, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	171, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	19,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	19,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	18,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -16963,7 +17098,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	10,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
 	10,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
 	19,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	78,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	79,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	25,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	10,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	28,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
@@ -16991,24 +17126,24 @@ var file_messages_commands_proto_depIdxs = []int32{
 	37,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
 	10,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
 	19,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	91,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	92,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	55,  // 51: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	5,   // 52: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	12,  // 53: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	11,  // 54: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	97,  // 55: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	170, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	98,  // 55: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	171, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	57,  // 57: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	180, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	181, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	64,  // 59: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	180, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	79,  // 61: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	80,  // 62: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	119, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	78,  // 64: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	181, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	80,  // 61: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	81,  // 62: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	120, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	79,  // 64: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	67,  // 65: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	179, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	93,  // 67: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	180, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	94,  // 67: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	67,  // 68: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	69,  // 69: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
 	10,  // 70: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
@@ -17018,23 +17153,23 @@ var file_messages_commands_proto_depIdxs = []int32{
 	75,  // 74: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
 	72,  // 75: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
 	71,  // 76: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	145, // 77: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	83,  // 78: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	86,  // 79: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	146, // 77: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	84,  // 78: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	87,  // 79: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	22,  // 80: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
 	49,  // 81: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
 	28,  // 82: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	86,  // 83: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	91,  // 84: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	101, // 85: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	100, // 86: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	158, // 87: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	87,  // 83: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	92,  // 84: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	102, // 85: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	101, // 86: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	159, // 87: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
 	20,  // 88: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
 	10,  // 89: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	99,  // 90: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	99,  // 91: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	99,  // 92: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	98,  // 93: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	100, // 90: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	100, // 91: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	100, // 92: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	99,  // 93: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
 	12,  // 94: flow.v1.AskReply.error:type_name -> flow.v1.Failure
 	6,   // 95: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
 	10,  // 96: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
@@ -17045,95 +17180,95 @@ var file_messages_commands_proto_depIdxs = []int32{
 	7,   // 101: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
 	0,   // 102: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
 	12,  // 103: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	104, // 104: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	101, // 105: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	105, // 106: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	105, // 107: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	107, // 108: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	179, // 109: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	105, // 104: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	102, // 105: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	106, // 106: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	106, // 107: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	108, // 108: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	180, // 109: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
 	22,  // 110: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	111, // 111: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	178, // 112: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	111, // 113: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	181, // 114: flow.v1.Create.object:type_name -> flow.v1.Object
-	118, // 115: flow.v1.Create.functions:type_name -> flow.v1.Function
-	169, // 116: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	117, // 117: flow.v1.Create.by:type_name -> flow.v1.By
-	119, // 118: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	179, // 119: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	182, // 120: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	183, // 121: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	184, // 122: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	185, // 123: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	181, // 124: flow.v1.Update.object:type_name -> flow.v1.Object
-	118, // 125: flow.v1.Update.functions:type_name -> flow.v1.Function
-	169, // 126: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	117, // 127: flow.v1.Update.by:type_name -> flow.v1.By
-	127, // 128: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	185, // 129: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	117, // 130: flow.v1.Delete.by:type_name -> flow.v1.By
-	186, // 131: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	117, // 132: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	117, // 133: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	117, // 134: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	185, // 135: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	117, // 136: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	145, // 137: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	187, // 138: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	187, // 139: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	127, // 140: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	117, // 141: flow.v1.Rollback.by:type_name -> flow.v1.By
-	131, // 142: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	136, // 143: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	117, // 144: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	134, // 145: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	135, // 146: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	116, // 147: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	120, // 148: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	121, // 149: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	138, // 150: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	181, // 151: flow.v1.Report.workers:type_name -> flow.v1.Object
-	168, // 152: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	143, // 153: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	188, // 154: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	143, // 155: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	112, // 111: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	179, // 112: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	112, // 113: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	182, // 114: flow.v1.Create.object:type_name -> flow.v1.Object
+	119, // 115: flow.v1.Create.functions:type_name -> flow.v1.Function
+	170, // 116: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	118, // 117: flow.v1.Create.by:type_name -> flow.v1.By
+	120, // 118: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	180, // 119: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	183, // 120: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	184, // 121: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	185, // 122: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	186, // 123: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	182, // 124: flow.v1.Update.object:type_name -> flow.v1.Object
+	119, // 125: flow.v1.Update.functions:type_name -> flow.v1.Function
+	170, // 126: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	118, // 127: flow.v1.Update.by:type_name -> flow.v1.By
+	128, // 128: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	186, // 129: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	118, // 130: flow.v1.Delete.by:type_name -> flow.v1.By
+	187, // 131: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	118, // 132: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	118, // 133: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	118, // 134: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	186, // 135: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	118, // 136: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	146, // 137: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	188, // 138: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	188, // 139: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	128, // 140: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	118, // 141: flow.v1.Rollback.by:type_name -> flow.v1.By
+	132, // 142: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	137, // 143: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	118, // 144: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	135, // 145: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	136, // 146: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	117, // 147: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	121, // 148: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	122, // 149: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	139, // 150: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	182, // 151: flow.v1.Report.workers:type_name -> flow.v1.Object
+	169, // 152: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	144, // 153: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	189, // 154: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	144, // 155: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
 	8,   // 156: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	146, // 157: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	145, // 158: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	150, // 159: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	151, // 160: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	153, // 161: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	154, // 162: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	148, // 163: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	149, // 164: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	77,  // 165: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	173, // 166: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	147, // 167: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	147, // 157: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	146, // 158: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	151, // 159: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	152, // 160: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	154, // 161: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	155, // 162: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	149, // 163: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	150, // 164: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	78,  // 165: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	174, // 166: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	148, // 167: flow.v1.Replies.replies:type_name -> flow.v1.Reply
 	0,   // 168: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	181, // 169: flow.v1.Changed.object:type_name -> flow.v1.Object
-	152, // 170: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	181, // 171: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	182, // 169: flow.v1.Changed.object:type_name -> flow.v1.Object
+	153, // 170: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	182, // 171: flow.v1.Changed.objects:type_name -> flow.v1.Object
 	0,   // 172: flow.v1.Completed.state:type_name -> flow.v1.CallState
 	14,  // 173: flow.v1.CallReply.call:type_name -> flow.v1.Call
 	14,  // 174: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
 	10,  // 175: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
 	9,   // 176: flow.v1.Start.again:type_name -> flow.v1.Again
-	180, // 177: flow.v1.Start.code:type_name -> flow.v1.Code
-	179, // 178: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	106, // 179: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	160, // 180: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	159, // 181: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	159, // 182: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	181, // 177: flow.v1.Start.code:type_name -> flow.v1.Code
+	180, // 178: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	107, // 179: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	161, // 180: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	160, // 181: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	160, // 182: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
 	68,  // 183: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
 	14,  // 184: flow.v1.Ended.call:type_name -> flow.v1.Call
-	118, // 185: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	169, // 186: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	187, // 187: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	171, // 188: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	171, // 189: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	172, // 190: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	172, // 191: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	172, // 192: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	119, // 185: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	170, // 186: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	188, // 187: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	172, // 188: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	172, // 189: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	173, // 190: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	173, // 191: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	173, // 192: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
 	193, // [193:193] is the sub-list for method output_type
 	193, // [193:193] is the sub-list for method input_type
 	193, // [193:193] is the sub-list for extension type_name
@@ -17156,17 +17291,17 @@ func file_messages_commands_proto_init() {
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[83].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[84].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[85].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[87].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[126].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[86].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[88].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[92].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[127].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[137].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[138].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -17183,7 +17318,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   169,
+			NumMessages:   170,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -57,6 +57,7 @@ const (
 	CommandAsk                CommandType = 67
 	CommandAnswerSocket       CommandType = 68
 	CommandUndelivered        CommandType = 69
+	CommandTransferSchedules  CommandType = 73
 	CommandChangeSchedule     CommandType = 74
 	CommandFireSchedules      CommandType = 75
 	CommandBackfill           CommandType = 76
@@ -143,6 +144,7 @@ var commands = [...]description{
 	CommandAsk:                {make: func() proto.Message { return new(Ask) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandAnswerSocket:       {make: func() proto.Message { return new(AnswerSocket) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandUndelivered:        {make: func() proto.Message { return new(Undelivered) }, group: CommandGroup_PARTITION, brings: false, repeatable: false},
+	CommandTransferSchedules:  {make: func() proto.Message { return new(TransferSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandChangeSchedule:     {make: func() proto.Message { return new(ChangeSchedule) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandFireSchedules:      {make: func() proto.Message { return new(FireSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandBackfill:           {make: func() proto.Message { return new(Backfill) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
@@ -282,6 +284,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandAnswerSocket, true
 	case *Undelivered:
 		return CommandUndelivered, true
+	case *TransferSchedules:
+		return CommandTransferSchedules, true
 	case *ChangeSchedule:
 		return CommandChangeSchedule, true
 	case *FireSchedules:

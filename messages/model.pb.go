@@ -1820,7 +1820,11 @@ type CanaryCounts struct {
 	// The functions that both commits have and that were called, sorted by name.
 	Functions []*CanaryFunction `protobuf:"bytes,2,rep,name=functions,proto3" json:"functions,omitempty"`
 	// The number of unfinished durable calls and their children that are pinned to the new commit.
-	Pinned        uint64 `protobuf:"varint,3,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	Pinned uint64 `protobuf:"varint,3,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	// The number of the processor's slots that hold calls, or 0 if a slot is free.
+	BusySlots uint32 `protobuf:"varint,4,opt,name=busy_slots,json=busySlots,proto3" json:"busy_slots,omitempty"`
+	// The functions that postpone a promotion, because they succeed less often on the new commit.
+	Unproven      []string `protobuf:"bytes,5,rep,name=unproven,proto3" json:"unproven,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1876,6 +1880,20 @@ func (x *CanaryCounts) GetPinned() uint64 {
 	return 0
 }
 
+func (x *CanaryCounts) GetBusySlots() uint32 {
+	if x != nil {
+		return x.BusySlots
+	}
+	return 0
+}
+
+func (x *CanaryCounts) GetUnproven() []string {
+	if x != nil {
+		return x.Unproven
+	}
+	return nil
+}
+
 // The outcomes of one function's calls on both commits.
 type CanaryFunction struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1887,7 +1905,17 @@ type CanaryFunction struct {
 	// The number of counted calls on the new commit.
 	NewCalls uint64 `protobuf:"varint,4,opt,name=new_calls,json=newCalls,proto3" json:"new_calls,omitempty"`
 	// How many of those failed.
-	NewFailures   uint64 `protobuf:"varint,5,opt,name=new_failures,json=newFailures,proto3" json:"new_failures,omitempty"`
+	NewFailures uint64 `protobuf:"varint,5,opt,name=new_failures,json=newFailures,proto3" json:"new_failures,omitempty"`
+	// The number of calls that have started on the old commit, including those that were not counted yet.
+	OldStarted uint64 `protobuf:"varint,6,opt,name=old_started,json=oldStarted,proto3" json:"old_started,omitempty"`
+	// The same for the new commit.
+	NewStarted uint64 `protobuf:"varint,7,opt,name=new_started,json=newStarted,proto3" json:"new_started,omitempty"`
+	// When the first of these calls started, in Unix microseconds (log time).
+	Since int64 `protobuf:"varint,8,opt,name=since,proto3" json:"since,omitempty"`
+	// The duration of the longest attempt on the old commit, in microseconds.
+	OldLongest int64 `protobuf:"varint,9,opt,name=old_longest,json=oldLongest,proto3" json:"old_longest,omitempty"`
+	// The number of attempts on the new commit that hang now.
+	Hanging       uint64 `protobuf:"varint,10,opt,name=hanging,proto3" json:"hanging,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1953,6 +1981,41 @@ func (x *CanaryFunction) GetNewCalls() uint64 {
 func (x *CanaryFunction) GetNewFailures() uint64 {
 	if x != nil {
 		return x.NewFailures
+	}
+	return 0
+}
+
+func (x *CanaryFunction) GetOldStarted() uint64 {
+	if x != nil {
+		return x.OldStarted
+	}
+	return 0
+}
+
+func (x *CanaryFunction) GetNewStarted() uint64 {
+	if x != nil {
+		return x.NewStarted
+	}
+	return 0
+}
+
+func (x *CanaryFunction) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *CanaryFunction) GetOldLongest() int64 {
+	if x != nil {
+		return x.OldLongest
+	}
+	return 0
+}
+
+func (x *CanaryFunction) GetHanging() uint64 {
+	if x != nil {
+		return x.Hanging
 	}
 	return 0
 }
@@ -5887,17 +5950,29 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x18\n" +
 	"\astarted\x18\x03 \x01(\x03R\astarted\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05added\x18\x05 \x03(\tR\x05added\"m\n" +
+	"\x05added\x18\x05 \x03(\tR\x05added\"\xa8\x01\n" +
 	"\fCanaryCounts\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x125\n" +
 	"\tfunctions\x18\x02 \x03(\v2\x17.flow.v1.CanaryFunctionR\tfunctions\x12\x16\n" +
-	"\x06pinned\x18\x03 \x01(\x04R\x06pinned\"\xac\x01\n" +
+	"\x06pinned\x18\x03 \x01(\x04R\x06pinned\x12\x1d\n" +
+	"\n" +
+	"busy_slots\x18\x04 \x01(\rR\tbusySlots\x12\x1a\n" +
+	"\bunproven\x18\x05 \x03(\tR\bunproven\"\xbf\x02\n" +
 	"\x0eCanaryFunction\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x1b\n" +
 	"\told_calls\x18\x02 \x01(\x04R\boldCalls\x12!\n" +
 	"\fold_failures\x18\x03 \x01(\x04R\voldFailures\x12\x1b\n" +
 	"\tnew_calls\x18\x04 \x01(\x04R\bnewCalls\x12!\n" +
-	"\fnew_failures\x18\x05 \x01(\x04R\vnewFailures\"\xc4\x02\n" +
+	"\fnew_failures\x18\x05 \x01(\x04R\vnewFailures\x12\x1f\n" +
+	"\vold_started\x18\x06 \x01(\x04R\n" +
+	"oldStarted\x12\x1f\n" +
+	"\vnew_started\x18\a \x01(\x04R\n" +
+	"newStarted\x12\x14\n" +
+	"\x05since\x18\b \x01(\x03R\x05since\x12\x1f\n" +
+	"\vold_longest\x18\t \x01(\x03R\n" +
+	"oldLongest\x12\x18\n" +
+	"\ahanging\x18\n" +
+	" \x01(\x04R\ahanging\"\xc4\x02\n" +
 	"\x04Code\x12\x18\n" +
 	"\agitrepo\x18\x01 \x01(\tR\agitrepo\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +

@@ -2259,6 +2259,8 @@ type NamedSchedulesQuery struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // only this schedule
 	Rows          int32                  `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
 	From          []byte                 `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"` // the previous page's next
+	User          string                 `protobuf:"bytes,5,opt,name=user,proto3" json:"user,omitempty"` // only this user's schedules; from LevelScheduleRules on
+	UserId        string                 `protobuf:"bytes,6,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2319,6 +2321,20 @@ func (x *NamedSchedulesQuery) GetFrom() []byte {
 		return x.From
 	}
 	return nil
+}
+
+func (x *NamedSchedulesQuery) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *NamedSchedulesQuery) GetUserId() string {
+	if x != nil {
+		return x.UserId
+	}
+	return ""
 }
 
 // NamedSchedules is a page of named schedules.
@@ -7437,12 +7453,14 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04call\x18\x04 \x01(\fR\x04call\"\x1c\n" +
 	"\x06Chunks\x12\x12\n" +
 	"\x04data\x18\x01 \x03(\fR\x04data\"\x10\n" +
-	"\x0eSchedulesQuery\"k\n" +
+	"\x0eSchedulesQuery\"\x98\x01\n" +
 	"\x13NamedSchedulesQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04rows\x18\x03 \x01(\x05R\x04rows\x12\x12\n" +
-	"\x04from\x18\x04 \x01(\fR\x04from\"p\n" +
+	"\x04from\x18\x04 \x01(\fR\x04from\x12\x12\n" +
+	"\x04user\x18\x05 \x01(\tR\x04user\x12\x17\n" +
+	"\auser_id\x18\x06 \x01(\tR\x06userId\"p\n" +
 	"\x0eNamedSchedules\x124\n" +
 	"\tschedules\x18\x01 \x03(\v2\x16.flow.v1.NamedScheduleR\tschedules\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\fR\x04next\x12\x14\n" +

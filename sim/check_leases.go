@@ -270,7 +270,7 @@ func (l *ledger) effect(m proto.Message) {
 	case *messages.Start:
 		l.start(m)
 	case *messages.Abort:
-		if c := l.call(messages.CallIDFrom(m.Call)); c.lease != nil {
+		if c := l.call(messages.CallIDFrom(m.Call)); c.lease != nil && !m.Requeue {
 			c.lease.aborting, c.lease = true, nil
 		}
 	case *messages.Ended:

@@ -140,6 +140,8 @@ func (w *statefulWalk) startCanary(p *walkSide, broken bool) {
 	w.serve(p, p.commit, &messages.CanaryRoute{Id: p.index, Share: 50, Code: &messages.Code{Commit: standin.CanaryCommit(w.rng.Uint64(), broken)}})
 }
 
+func hasOutcomes(f *messages.CanaryFunction) bool { return f.NewCalls+f.OldCalls > 0 }
+
 func (w *statefulWalk) decideCanary(p *walkSide) {
 	if code := p.canary.Code; standin.IsBroken(code.Commit) {
 		w.counts["rejection"]++
@@ -237,7 +239,7 @@ func (w *statefulWalk) run() bool {
 			}
 		case n < 750:
 			w.work(p, p.slots[w.rng.IntN(len(p.slots))])
-		case n < 752 && p.canary.GetShare() > 0 && len(partition.CanaryCounts(p.state, p.processor).Functions) > 0:
+		case n < 752 && p.canary.GetShare() > 0 && slices.ContainsFunc(partition.CanaryCounts(p.state, p.processor, 0).Functions, hasOutcomes):
 			w.decideCanary(p)
 		case n < 950:
 		case w.idle() && !w.resumeStalled() && !w.skipAhead():

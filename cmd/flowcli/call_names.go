@@ -130,7 +130,7 @@ func (c *cli) lastCall(ctx context.Context, net *client.Client, onlyWorkflows bo
 		return "", err
 	}
 	sent := func(call *messages.CallInfo) bool {
-		if call.Owner != owner || call.Flowparent != "" || call.Plug != "" || call.Tick != 0 || isOnError(call) {
+		if call.Owner != owner || call.Flowparent != "" || call.Plug != "" || call.Tick != 0 && call.Parent == "" || isOnError(call) {
 			return false
 		}
 		if call.Parent == "" || isRedrive(call) {

@@ -19,6 +19,9 @@ func (s *diagnosis) rolloutLines() (lines [][2]string) {
 	p := s.processor.GetProcessor()
 	for _, f := range s.canary.GetFunctions() {
 		add("canary", "%s: %d of %s failed, and %d of %d on the old commit", f.Function, f.NewFailures, display.Counted(int64(f.NewCalls), "call"), f.OldFailures, f.OldCalls)
+		if f.NewStarted > f.NewCalls {
+			add("canary", "%s: %d unfinished (%d hanging), and %d on the old commit", f.Function, f.NewStarted-f.NewCalls, f.Hanging, max(f.OldStarted, f.OldCalls)-f.OldCalls)
+		}
 	}
 	if added := p.CanaryRun.GetAdded(); len(added) > 0 {
 		add("canary", "new, and not compared: %s", strings.Join(added, ", "))
@@ -39,8 +42,11 @@ func (s *diagnosis) promotion() string {
 	p := s.processor.GetProcessor()
 	_, duration, _ := messages.ParseCanary(p.Canary) // the network has validated it
 	text := "promotion at " + clock(time.UnixMicro(p.CanaryRun.Started).Add(duration).UnixMicro()) + " at the earliest"
-	if calls := s.canary.Calls(); calls < messages.MinCanaryCalls {
-		text += ", after " + display.Counted(int64(messages.MinCanaryCalls-calls), "more canary call")
+	if calls := s.canary.Successes(); calls < messages.MinCanaryCalls {
+		text += ", after " + display.Counted(int64(messages.MinCanaryCalls-calls), "more successful canary call")
+	}
+	if unproven := s.canary.GetUnproven(); len(unproven) > 0 {
+		text += ", once the calls of " + strings.Join(unproven, " and ") + " succeed as often as on the old commit"
 	}
 	if p.Lock != "" {
 		text += ", once the processor is unlocked"
@@ -56,7 +62,8 @@ func (s *diagnosis) rolloutMembers() (members document.Object) {
 		for _, f := range s.canary.GetFunctions() {
 			functions = append(functions, document.Object{{Name: "function", Value: f.Function},
 				{Name: "new_calls", Value: int64(f.NewCalls)}, {Name: "new_failures", Value: int64(f.NewFailures)},
-				{Name: "old_calls", Value: int64(f.OldCalls)}, {Name: "old_failures", Value: int64(f.OldFailures)}})
+				{Name: "old_calls", Value: int64(f.OldCalls)}, {Name: "old_failures", Value: int64(f.OldFailures)},
+				{Name: "new_started", Value: int64(f.NewStarted)}, {Name: "old_started", Value: int64(f.OldStarted)}, {Name: "hanging", Value: int64(f.Hanging)}})
 		}
 		members = append(members, document.Member{Name: "canary", Value: document.Object{{Name: "state", Value: run.State}, {Name: "reason", Value: orNull(run.Reason)},
 			{Name: "functions", Value: functions}, {Name: "added", Value: append([]string{}, run.Added...)}, {Name: "pinned", Value: int64(s.canary.GetPinned())}}})

@@ -116,9 +116,10 @@ ignores the schedule's overlap setting.`,
 	since, until := &sinceValue{now: c.now}, &sinceValue{now: c.now}
 	cmd.Flags().Var(since, "since", "start of the period, inclusive: a duration such as 7d, or a UTC timestamp such as 2026-01-31")
 	cmd.Flags().Var(until, "until", "end of the period, exclusive, in the same forms as --since (default now)")
+	failed := cmd.Flags().Bool("failed", false, "also rerun the ticks that are dead letters")
 	return c.onSchedule(cmd, 1, func(ctx context.Context, net *client.Client, socket, name string) error {
 		r, err := client.Ask(ctx, net, messagesconnect.ObjectsClient.BackfillSchedule,
-			&messages.BackfillScheduleRequest{Socket: socket, Name: name, Since: since.micros(), Until: until.micros()})
+			&messages.BackfillScheduleRequest{Socket: socket, Name: name, Since: since.micros(), Until: until.micros(), Failed: *failed})
 		if err != nil {
 			return err
 		}

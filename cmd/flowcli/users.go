@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -45,6 +46,12 @@ func (c *cli) deleteUser(ctx context.Context, net *client.Client, name, newOwner
 		default:
 			c.notef("%s %s: deleted", o.Kind.Word(), o.Name)
 		}
+	}
+	if n := gone.GetTransferredSchedules(); n > 0 {
+		c.notef("%s: now owned by %s", display.Counted(n, "named schedule"), newOwner)
+	}
+	if n := gone.GetStoppedSchedules(); n > 0 {
+		c.notef("%s: stopped until set again by another user; see flowcli ls schedules", display.Counted(n, "named schedule"))
 	}
 	for _, id := range gone.GetCancelled() {
 		c.notef("workflow %s: cancelled", id)

@@ -58,6 +58,15 @@ func schedule[M interface {
 	})
 }
 
+// backfill returns the needs of a backfill. Rerunning failed ticks retries dead letters.
+func backfill(m *messages.BackfillScheduleRequest) []Need {
+	needs := []Need{on(messages.Kind_KIND_SOCKET, m.Socket, RunTask)}
+	if m.Failed {
+		needs = append(needs, on(messages.Kind_KIND_SOCKET, m.Socket, readSocket))
+	}
+	return needs
+}
+
 // class returns the rule of a method that acts on the actors of a class. It needs the permission on
 // their processor. A Celery result store needs RUN_TASK on its socket instead, because callers and
 // workers both write to it.
@@ -223,7 +232,7 @@ var methods = map[string]Rule{
 	objects + "SetSchedule":      socket[*messages.SetScheduleRequest](RunTask),
 	objects + "PauseSchedule":    schedule[*messages.PauseScheduleRequest](),
 	objects + "DeleteSchedule":   schedule[*messages.DeleteScheduleRequest](),
-	objects + "BackfillSchedule": socket[*messages.BackfillScheduleRequest](RunTask),
+	objects + "BackfillSchedule": requires(backfill),
 
 	objects + "GetRates":        requires(func(*messages.GetRatesRequest) []Need { return []Need{{Any: []Right{readSocket}}} }),
 	tasks + "SummarizeDead":     {who: filtered},

@@ -43,6 +43,9 @@ type Need struct {
 	// Self means that users need no permission to name themselves, even with a limited token.
 	Self bool
 
+	// NotSelf means that Own does not apply to the caller's own account.
+	NotSelf bool
+
 	// Somewhere means that the permission on any one name is enough.
 	Somewhere bool
 

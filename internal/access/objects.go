@@ -317,6 +317,7 @@ func control(m *messages.ControlRequest) (needs []Need) {
 // remove returns the needs of a deletion, which are stricter if calls are deleted with the object.
 func remove(m *messages.DeleteRequest) []Need {
 	needs := []Need{on(m.Kind, m.Name, kinds[m.Kind].delete...)}
+	needs[0].NotSelf = m.Kind == messages.Kind_KIND_USER
 	if m.Force {
 		needs = append(needs, on(m.Kind, m.Name, CancelTask))
 	}

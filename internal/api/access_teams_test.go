@@ -96,3 +96,9 @@ func TestDeletedUsersObjectsPassToANewOwner(t *testing.T) {
 	s.answers(heir, "Objects/Get", `{"kind": "KIND_TASK", "name": "proc1.fails"}`, 200, "")
 	s.answers(heir, "Objects/ListSchedules", `{}`, 200, `"state":"on"`)
 }
+
+func TestDeletingOnesOwnAccountNeedsThePermission(t *testing.T) {
+	s := access(t, []string{"DELETE_USER right"})
+	s.answers(tokenOf("none"), "Objects/Delete", `{"kind": "KIND_USER", "name": "none"}`, 403, "DELETE_USER")
+	s.answers(tokenOf("right"), "Objects/Delete", `{"kind": "KIND_USER", "name": "right"}`, 200, "")
+}

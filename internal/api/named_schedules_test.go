@@ -81,3 +81,10 @@ func TestDeletingASocketWithSchedulesNeedsForce(t *testing.T) {
 	s.answers(admin, "Objects/Delete", `{"kind": "KIND_SOCKET", "name": "sample.fails", "force": true}`, 200, "")
 	s.withholds(admin, "Objects/ListSchedules", `{"named": true}`, "sample.fails")
 }
+
+func TestRefusalAndHintNameTheSamePermission(t *testing.T) {
+	s := access(t, []string{"READ_SOCKET"})
+	if body := s.answers(tokenOf("right"), "Objects/PauseSchedule", ofSchedule("a", `, "paused": true`), 403, "RUN_TASK"); strings.Contains(body, "UPDATE_SOCKET") {
+		t.Errorf("the refusal names two permissions: %s", body)
+	}
+}

@@ -189,6 +189,7 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 		configuration.Code.Restarted = 0
 		configuration.Code.Gitrepo = partitionAddress(c, o.Id, p.Gitrepo)
 	}
+	configuration.RolledBack = o.GetProcessor().RolledBack && !pending && FeatureLevel(c) >= messages.LevelCanaryEvidence
 	if pending && o.Status == Running {
 		configuration.Message = "" // it is about code that no call waits for
 	}

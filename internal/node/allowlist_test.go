@@ -36,7 +36,7 @@ var (
 	deniedCommands  = strings.Fields(`
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
 		AnswerSocket Ask Undelivered
-		Backfill ChangeSchedule FireSchedules
+		Backfill ChangeSchedule FireSchedules TransferSchedules
 		Answer ApplyChanges Arrive BeginStep Bind Cancel ConfigureKey ConfigureProcessor ConfigureQueue
 		ConfigureSocket Create Delete Deliver Delivered DropDead EditDead EndSession EndedStep Enqueue EnqueueBatch
 		BlockParent ClockGap DecideCanary Rollback EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode

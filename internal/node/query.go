@@ -158,7 +158,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Recording:
 		return partition.Recording(view, q.Recording, now, to)
 	case *messages.QueryRequest_Canary:
-		to.Canary = partition.CanaryCounts(view, q.Canary.GetProcessor())
+		to.Canary = partition.CanaryCounts(view, q.Canary.GetProcessor(), now)
 	case *messages.QueryRequest_Pins:
 		to.Pins = partition.PinnedCode(view, q.Pins.GetProcessor())
 	case *messages.QueryRequest_WorkflowPins:

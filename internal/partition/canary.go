@@ -1,20 +1,54 @@
 package partition
 
 import (
+	"time"
+
 	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
+)
+
+// An attempt hangs if it has run for minHang, and hangFactor times as long as any attempt of its function
+// on the old commit.
+const (
+	minHang    = time.Minute
+	hangFactor = 10
 )
 
 // CanaryCounts returns the outcomes of a processor's calls since its canary started. The ID is 0 if the
 // partition knows of no canary.
-func CanaryCounts(view kv.View, id string) *messages.CanaryCounts {
-	route := processor.Load(view, id, nil).Config.GetCanary()
+func CanaryCounts(view kv.View, id string, now int64) *messages.CanaryCounts {
+	p := processor.Load(view, id, nil)
+	route := p.Config.GetCanary()
 	counts := &messages.CanaryCounts{Id: route.GetId(), Functions: processor.Counts(view, id)}
 	for _, pin := range Pins(view, id) {
 		if pin.Code.Commit == route.GetCode().GetCommit() {
 			counts.Pinned = pin.Calls
 		}
 	}
+	busy := p.Credits.Busy()
+	if !p.Credits.Free() {
+		counts.BusySlots = uint32(len(busy))
+	}
+	for _, index := range busy {
+		name, _ := slot.Named(view, id, index)
+		if l, ok := slot.Load(view, name); ok && len(l.Leases) > 0 && !l.Leases[0].Aborting {
+			if rec, ok := call.Get(view, l.Leases[0].Seq); ok && rec.Commit == route.GetCode().GetCommit() {
+				countIfHanging(view, rec, now, counts)
+			}
+		}
+	}
 	return counts
+}
+
+func countIfHanging(view kv.View, rec *call.Record, now int64, counts *messages.CanaryCounts) {
+	k, ok := socket.Load(view, rec.Socket, nil)
+	for _, f := range counts.Functions {
+		if ok && f.Function == k.Config.Function && f.OldLongest > 0 && now-rec.Started > max(minHang.Microseconds(), hangFactor*f.OldLongest) {
+			f.Hanging++
+		}
+	}
 }

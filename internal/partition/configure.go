@@ -28,6 +28,7 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 	if p.Config.GetCanary().GetId() != c.Canary.GetId() {
 		processor.DropCounts(ctx.Tx, p.ID)
 	}
+	calls.WatchWithdrawn(ctx, p.Config, c)
 	p.Config, p.Leaving = c, false
 	p.SaveConfig(ctx.Tx)
 	p.Credits.Limit(int(c.Concurrency))

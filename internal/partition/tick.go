@@ -72,6 +72,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return calls.Drain(ctx, ctx.SocketByNumber(uint32(t.Number())), t.From(), budget)
 	case timer.Dispatch:
 		ctx.MarkReady(ctx.Processor(t.Target))
+	case timer.Withdrawn:
+		calls.InterruptWithdrawn(ctx, t)
 	case timer.Pace:
 		calls.WakeSocket(ctx, ctx.SocketByNumber(uint32(t.Number())))
 	case timer.AllPace:

@@ -36,7 +36,12 @@ const (
 	VarPrev  = "prev"   // the incoming value
 	VarItem  = "item"   // the element of the nearest map
 	VarSteps = "steps." // followed by a name, the result of that part
+
+	VarStarted = "run.started" // when the workflow started, in Unix microseconds
 )
+
+// LevelStarted is the first feature level that has VarStarted.
+const LevelStarted = 11
 
 // Program holds the expressions that one call evaluates. Its JSON form is that call's first
 // argument.

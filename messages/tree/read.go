@@ -76,7 +76,10 @@ func (r reader) fields(path string, depth int) (*Part, error) {
 		if err != nil {
 			return nil, syntax(path, err)
 		}
-		name := token.(string) // json.Decoder always returns a string for a key
+		name := token.(string)    // json.Decoder always returns a string for a key
+		if name == "time_limit" { // as decorators and compose files spell it
+			name = "timelimit"
+		}
 		if f.seen[name] {
 			return nil, &Error{path, name + " appears twice"}
 		}

@@ -59,6 +59,8 @@ func (b *numbering) variable(n uint32, name string) (v *messages.Variable, reaso
 	switch name {
 	case VarPrev:
 		from = n
+	case VarStarted:
+		return &messages.Variable{Name: name, Source: messages.VariableSource_VARIABLE_STARTED}, ""
 	case VarInput:
 	case VarItem:
 		if len(b.bodies) == 0 {

@@ -169,3 +169,12 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestTimeLimitHasTwoSpellings(t *testing.T) {
+	if p, err := tree.Read([]byte(`{"run": "a", "time_limit": "2s"}`)); err != nil || p.Policy.GetTimelimit() != 2000 {
+		t.Errorf("got %v, %v", p, err)
+	}
+	if _, err := tree.Read([]byte(`{"run": "a", "time_limit": 1, "timelimit": 2}`)); err == nil {
+		t.Error("both spellings were accepted together")
+	}
+}

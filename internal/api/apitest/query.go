@@ -80,7 +80,7 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 			return nil, err
 		}
 	case q.GetCanary() != nil:
-		response.Canary = partition.CanaryCounts(state, q.GetCanary().Processor)
+		response.Canary = partition.CanaryCounts(state, q.GetCanary().Processor, now)
 	case q.GetPins() != nil:
 		response.Pins = partition.PinnedCode(state, q.GetPins().Processor)
 	case q.GetWorkflowPins() != nil:

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -135,7 +136,7 @@ func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error 
 			return nil
 		}
 	}
-	if who.isSelf(need) {
+	if who.isSelf(need) && !need.NotSelf {
 		return nil
 	}
 	if need.Somewhere {
@@ -153,11 +154,11 @@ func (g *Guard) has(ctx context.Context, who *identity, need access.Need) error 
 	}
 	why := ""
 	for _, right := range rights {
-		ok, reason := who.may(right, s, need.Own)
+		ok, reason := who.may(right, s, need.Own && (!need.NotSelf || !slices.Contains(s.names, who.Name)))
 		if ok {
 			return nil
 		}
-		why = reason
+		why = cmp.Or(why, reason) // the hint also names the first permission
 	}
 	return refusal(who, access.Need{Any: rights, Kind: need.Kind}, s, why)
 }

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -62,7 +63,7 @@ func (g *Guard) checkWorkflowSocket(ctx context.Context, who *identity, need acc
 		if ok {
 			return nil
 		}
-		why = reason
+		why = cmp.Or(why, reason) // the hint also names the first permission
 	}
 	return refusal(who, need, one, why)
 }

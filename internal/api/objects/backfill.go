@@ -22,6 +22,9 @@ const maxBackfillBytes = 8 << 20
 func (o *Service) BackfillSchedule(ctx context.Context, request *connect.Request[messages.BackfillScheduleRequest]) (*connect.Response[messages.BackfillScheduleResponse], error) {
 	m := request.Msg
 	return onSchedule(ctx, o, "backfill", m.Socket, m.Name, request.Header(), func(bounded context.Context, r scheduleRequest) (*messages.BackfillScheduleResponse, error) {
+		if level := o.cluster.Level(); m.Failed && level < messages.LevelScheduleRules {
+			return nil, messages.Errorf(messages.Conflict, r.op, r.subject, "upgrade required: rerunning failed ticks needs feature level %d, but the network is at level %d", messages.LevelScheduleRules, level)
+		}
 		until, err := periodEnd(r, m.Since, m.Until)
 		if err != nil {
 			return nil, err
@@ -37,7 +40,7 @@ func (o *Service) BackfillSchedule(ctx context.Context, request *connect.Request
 		}
 		response := &messages.BackfillScheduleResponse{Ticks: int32(len(ticks))}
 		for some := range slices.Chunk(ticks, min(messages.MaxTicks, maxBackfillBytes/(1+schedules.TickArguments(s.Call, 0).Inline()))) {
-			result, err := o.backfill(ctx, r.socket.Partition, &messages.Backfill{Socket: r.socket.ID, Name: m.Name, Call: s.Call, Ticks: some})
+			result, err := o.backfill(ctx, r.socket.Partition, &messages.Backfill{Socket: r.socket.ID, Name: m.Name, Call: s.Call, Ticks: some, Failed: m.Failed})
 			if err != nil {
 				return nil, err
 			}

@@ -3,6 +3,7 @@ package objects
 import (
 	"context"
 
+	"github.com/elasticcode/flow/internal/model/canary"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -17,5 +18,6 @@ func (o *Service) canaryCounts(ctx context.Context, object *messages.Object) *me
 	if err != nil || response.Canary.GetId() != p.CanaryRun.Id {
 		return nil
 	}
+	response.Canary.Unproven = canary.Unproven(response.Canary)
 	return response.Canary
 }

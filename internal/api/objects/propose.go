@@ -27,13 +27,17 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 	if err != nil {
 		return nil, err
 	}
+	transferred, err := o.transferSchedules(ctx, command)
+	if err != nil {
+		return nil, err
+	}
 	guard.Sign(ctx, command)
 	reply, position, err := o.cluster.Propose(ctx, messages.Meta, command)
 	if err := rpc.Refusal(reply, err); err != nil {
 		return nil, err
 	}
 	changed := reply.GetChanged()
-	response := &messages.ObjectResponse{Object: model.Redacted(changed.GetObject()), Position: position}
+	response := &messages.ObjectResponse{Object: model.Redacted(changed.GetObject()), Position: position, TransferredSchedules: transferred}
 	for _, other := range changed.GetObjects() {
 		response.Objects = append(response.Objects, model.Redacted(other))
 	}
@@ -44,6 +48,7 @@ func (o *Service) change(ctx context.Context, command proto.Message) (*messages.
 			return nil, err
 		}
 		response.Cancelled = append(response.Cancelled, cancelled...)
+		response.StoppedSchedules += o.stoppedSchedules(ctx, user)
 	}
 	return response, nil
 }

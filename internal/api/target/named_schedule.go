@@ -44,6 +44,9 @@ func CheckNamed(view kv.View, socket string) func(*messages.NamedSchedule) strin
 		if !exists {
 			return fmt.Sprintf("the schedule's owner %s was deleted; set the schedule again to take it over", s.Call.GetOwner())
 		}
+		if to != nil && to.retired {
+			return "the serving code no longer has the function"
+		}
 		if to == nil || to.unchecked {
 			return ""
 		}

@@ -38,7 +38,13 @@ func (t *Service) compile(root *tree.Part, start *messages.StartWorkflow) (err e
 		if t.Expressions == nil {
 			return nil, errNoExpressions
 		}
-		return t.Expressions.Uses(key, text)
+		uses, err := t.Expressions.Uses(key, text)
+		for _, use := range uses {
+			if use.Name == tree.VarStarted && t.cluster.Level() < tree.LevelStarted {
+				return nil, messages.Errorf(messages.Conflict, opWorkflow, root.Name, "upgrade required: %s needs feature level %d", use.Name, tree.LevelStarted)
+			}
+		}
+		return uses, err
 	})
 	return err
 }

@@ -39,6 +39,12 @@ func (w *Workflows) rerunCall(ctx context.Context, op string, old *messages.Call
 	if err := checkCallRerun(op, subject, old, m); err != nil {
 		return nil, err
 	}
+	if m.SameCode && old.Commit != "" { // a call that never started has no code of its own
+		if level := w.cluster.Level(); level < messages.LevelSameCode {
+			return nil, messages.Errorf(messages.Conflict, op, subject, "upgrade required: rerunning a single call with the same code needs feature level %d, but the network is at level %d", messages.LevelSameCode, level)
+		}
+		return w.rerunDurable(ctx, op, old, &messages.RerunRequest{Id: m.Id, SameCode: true, FromTurn: 1}, key, owner)
+	}
 	var response *messages.SubmitResponse
 	err := w.toSocket(ctx, op, old.Name, func(to *target.Socket) error {
 		if err := target.CheckArguments(op, to, old.Arguments); err != nil {
@@ -69,8 +75,6 @@ func checkCallRerun(op, subject string, old *messages.Call, m *messages.RerunReq
 		return messages.Errorf(messages.Invalid, op, subject, "a single call has no step %s", m.From).WithHint("to run it again, use --from root")
 	case m.Data != nil:
 		return messages.Errorf(messages.Invalid, op, subject, "a single call can be rerun only with its original arguments").WithHint("submit a new call instead")
-	case m.SameCode:
-		return messages.Errorf(messages.Invalid, op, subject, "a single call always runs the current code, so it cannot be rerun with the same code")
 	case old.State == messages.CallState_FINISHED && m.From == "":
 		return messages.Errorf(messages.Invalid, op, subject, "the call finished successfully, so nothing is left to run").WithHint("to run it again, use --from root")
 	}

@@ -75,7 +75,7 @@ func (w *Workflows) variablesOf(ctx context.Context, id, path string) (variables
 	if given := call.Arguments.Positional; len(given) > 1 {
 		input = given[1]
 	}
-	v.variables[tree.VarInput] = input
+	v.variables[tree.VarInput], v.variables[tree.VarStarted] = input, strconv.AppendInt(nil, call.Received, 10)
 	v.walk(root, "", input)
 	return v.variables, call.Tracking, nil
 }

@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"connectrpc.com/connect"
 
@@ -89,6 +91,9 @@ func usedVariables(variables map[string]json.RawMessage, uses []tree.Use) (map[s
 	read, size := map[string]json.RawMessage{}, 0
 	for _, use := range uses {
 		value := variables[use.Name]
+		if value == nil && use.Name == tree.VarStarted { // a preview without a run
+			value = strconv.AppendInt(nil, time.Now().UnixMicro(), 10)
+		}
 		if value == nil && use.Name != tree.VarInput {
 			return nil, &tree.ExpressionError{Line: use.Line, Column: use.Column, Reason: "this preview has no value for " + use.Name}
 		}

@@ -24,7 +24,7 @@ func TestFisherMatchesExactValues(t *testing.T) {
 		{outcomes(4, 4, 0, 36), 1.0 / 91390},
 		{outcomes(9, 10, 3, 14), 3731.0 / 2704156},
 	} {
-		if got := fisher(c.f); math.Abs(got/c.want-1) > 1e-9 {
+		if got := fisher(failed(c.f)); math.Abs(got/c.want-1) > 1e-9 {
 			t.Errorf("%v: p = %g, want %g", c.f, got, c.want)
 		}
 	}
@@ -42,7 +42,7 @@ func TestVerdict(t *testing.T) {
 		"four cannot":                       {outcomes(4, 4, 0, 36), 0, "", "reject"},
 		"a lock does not prevent rejection": {outcomes(4, 4, 0, 36), 0, "sale", "reject"},
 		"a certain but small rise":          {outcomes(140_000, 1e6, 900_000, 9e6), time.Minute, "", "promote"},
-		"both commits always fail":          {outcomes(50, 50, 450, 450), time.Minute, "", "promote"},
+		"both commits always fail":          {outcomes(50, 50, 450, 450), time.Minute, "", "wait"},
 		"too early":                         {outcomes(0, 50, 0, 450), time.Minute - 1, "", "wait"},
 		"too few calls":                     {outcomes(0, 49, 0, 450), time.Hour, "", "wait"},
 		"locked":                            {outcomes(0, 50, 0, 450), time.Hour, "sale", "wait"},
@@ -86,5 +86,42 @@ func TestHealthyCommitsAreRarelyRejected(t *testing.T) {
 	}
 	if rejected > 2 {
 		t.Errorf("%d of 1000 healthy commits were rejected", rejected)
+	}
+}
+
+// Another function has enough successful calls, which must not hide a faulty one.
+func TestPromotionNeedsEvidenceFromEachCalledFunction(t *testing.T) {
+	type function = messages.CanaryFunction
+	for name, c := range map[string]struct {
+		f    *function
+		busy uint32
+		want string
+	}{
+		"fails while old calls wait":   {&function{NewStarted: 69, NewCalls: 69, NewFailures: 69, OldStarted: 81}, 0, "reject"},
+		"the same below level 11":      {outcomes(69, 69, 0, 0), 0, "wait"},
+		"failed in its only call":      {outcomes(1, 1, 0, 9), 0, "wait"},
+		"never ends":                   {&function{NewStarted: 1, OldStarted: 9, OldCalls: 9}, 0, "wait"},
+		"often does not end":           {&function{NewStarted: 50, NewCalls: 40, OldStarted: 450, OldCalls: 448}, 0, "wait"},
+		"hangs in half of the slots":   {&function{NewStarted: 900, NewCalls: 898, Hanging: 2}, 4, "wait"},
+		"hangs in most of the slots":   {&function{NewStarted: 3, Hanging: 3}, 4, "reject"},
+		"hangs beside a free slot":     {&function{NewStarted: 3, Hanging: 3}, 0, "wait"},
+		"waits on both commits":        {&function{NewStarted: 50, OldStarted: 450}, 0, "promote"},
+		"always fails on both commits": {outcomes(50, 50, 450, 450), 0, "promote"},
+		"has calls in flight":          {&function{NewStarted: 51, NewCalls: 50, OldStarted: 453, OldCalls: 450}, 4, "promote"},
+	} {
+		o := &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Canary: "10%,1m", CanaryRun: &messages.CanaryRun{Id: 7}}}}
+		later := time.Unix(3600, 0)
+		got, verdict := "promote", Decide(o, &messages.CanaryCounts{Id: 7, BusySlots: c.busy, Functions: []*function{outcomes(0, 50, 0, 450), c.f}}, later)
+		if verdict == nil {
+			got = "wait"
+		} else if verdict.Rejection != "" {
+			got = "reject"
+		}
+		if got != c.want {
+			t.Errorf("%s: %s (%v), want %s", name, got, verdict, c.want)
+		}
+		if Decide(o, &messages.CanaryCounts{Id: 7}, later) != nil {
+			t.Error("a canary without calls got a verdict")
+		}
 	}
 }

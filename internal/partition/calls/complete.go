@@ -116,7 +116,9 @@ func stale(ctx *apply.Context, id messages.CallID) *messages.Reply {
 func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
 	if c.Outcome == messages.Outcome_RELEASED {
 		releasedByHome(ctx, rec, c.Outdated)
-		if c.Started != 0 {
+		if wasInterrupted(rec) {
+			requeueInterrupted(ctx, k, rec)
+		} else if c.Started != 0 {
 			requeue(ctx, k, rec, call.Released, c.GetFailure().GetMessage())
 		} else {
 			release(ctx, k, rec, c.GetFailure().GetMessage())
@@ -129,6 +131,7 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	}
 	rec.After = ""
 	recordLoadTime(ctx, rec, c.Changes.GetLoadTime())
+	countDuration(ctx, k, rec)
 	keepProgress(ctx, rec, c.Progress)
 	if rec.Kind.Durable() {
 		ctx.Journals.Completed(ctx, k, rec, c)
@@ -303,10 +306,15 @@ func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *mess
 		requeue(ctx, k, rec, call.Retried, note)
 		return
 	}
+	rec.Note(ctx.Now, call.Retried, note)
+	retryAfter(ctx, k, rec, delay)
+}
+
+// retryAfter queues a running call again after a delay in microseconds.
+func retryAfter(ctx *apply.Context, k *socket.Socket, rec *call.Record, delay int64) {
 	if rec.RunAhead {
 		breakChain(ctx, rec)
 	}
-	rec.Note(ctx.Now, call.Retried, note)
 	ctx.Leave(k, rec.State, rec.Size)
 	rec.State, rec.RetryAt, rec.Expires = messages.CallState_QUEUED, ctx.Now+delay, 0
 	rec.Session, rec.Slot, rec.Started = "", "", 0

@@ -88,6 +88,9 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 	if rec.Journaled() {
 		ctx.Journals.Leased(ctx, p, rec, start, warm)
 	}
+	if p.Config.GetCanary() != nil {
+		countStart(ctx, k, rec)
+	}
 	ctx.Effects = append(ctx.Effects, start)
 }
 
@@ -157,6 +160,9 @@ func chooseSlot(ctx *apply.Context, p *processor.Processor, affinity uint32, res
 func codeOf(view kv.View, p *processor.Processor, k *socket.Socket, rec *call.Record) *messages.Code {
 	if plant.On(plant.TodaysCode) {
 		return nil
+	}
+	if rec.SameCommit != "" {
+		return p.CodeOf(view, rec.SameCommit)
 	}
 	if version, _ := processor.VersionAt(view, p.ID, rec.GetStep().GetPinned()); version != nil {
 		return cmp.Or(CanaryCode(version.Canary, k, rec), version.Code)

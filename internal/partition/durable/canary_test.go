@@ -38,7 +38,7 @@ func (w world) wantCommit(s *messages.Start, commit string) *messages.Start {
 
 func (w world) wantCounts(want string) {
 	w.T.Helper()
-	counts := partition.CanaryCounts(w.State, "P")
+	counts := partition.CanaryCounts(w.State, "P", w.Now)
 	got := fmt.Sprint("pinned ", counts.Pinned)
 	for _, f := range counts.Functions {
 		got += fmt.Sprintf(", %s %d/%d old %d/%d", f.Function, f.NewFailures, f.NewCalls, f.OldFailures, f.OldCalls)

@@ -36,6 +36,9 @@ func Rerun(ctx *apply.Context, m *messages.RerunCall) (*messages.Reply, *message
 	if reply, refusal, known := calls.AnswerRepeated(ctx, id, messages.ScopeOf(old.Socket, m.Call.Owner), m.Call.Content); known {
 		return reply, refusal
 	}
+	if m.SameCode && !old.Kind.Durable() && ctx.Partition.Level >= messages.LevelSameCode {
+		return calls.RerunSameCode(ctx, old, m.Call)
+	}
 	return Again(ctx, old, m)
 }
 
@@ -76,6 +79,7 @@ func Again(ctx *apply.Context, old *call.Record, m *messages.RerunCall) (*messag
 	rec := calls.Accept(ctx, k, id, &messages.Enqueue{Arguments: args, Owner: m.Call.Owner, Content: m.Call.Content, Priority: old.Priority,
 		Tracking: m.Call.Tracking, Parent: old.Id, Trace: messages.Follows(old.Trace), Tags: old.Tags, Policy: old.Policy}, old.Size)
 	rec.Events[0].Note = "rerun of call " + old.ID().String()
+	calls.KeepTick(ctx, rec, old)
 	if begun {
 		copied := from.copyTo(ctx, rec)
 		if copied.RerunOf = old.ID(); code != nil {

@@ -25,6 +25,18 @@ func Redrive(ctx *apply.Context, c *messages.RedriveDead) (*messages.Reply, *mes
 	})
 }
 
+// RedriveLatest retries a call, or the last of its redrives, if that is a dead letter. It reports whether
+// it did.
+func RedriveLatest(ctx *apply.Context, id messages.CallID) (bool, *messages.Error) {
+	for ; calls.Known(ctx, id); id = dead.RedrivenID(id, ctx.Group) {
+		if _, ok := dead.Find(ctx.Tx, id); ok {
+			_, refusal := redriveOne(ctx, id, "")
+			return refusal == nil, refusal
+		}
+	}
+	return false, nil
+}
+
 // redriveOne retries one dead letter. A repeated request returns the result of the first.
 func redriveOne(ctx *apply.Context, id messages.CallID, owner string) (*messages.Reply, *messages.Error) {
 	l, ok := dead.Find(ctx.Tx, id)
@@ -77,6 +89,7 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner string) (*messages
 		Tracking: l.Call.Tracking, Parent: l.Call.Id, Taskparent: l.Call.Taskparent, Flowparent: l.Call.Flowparent, Trace: messages.Follows(l.Call.Trace), Tags: l.Call.Tags,
 		Policy: l.Call.Policy}, size)
 	rec.Events[0].Note = storedtext.Redriven.At(ctx.Partition.Level, id.String())
+	calls.KeepTick(ctx, rec, l.Call)
 	workflows.RunsAgain(ctx, l.Call.Workflow, rec.Id)
 	calls.Wait(ctx, k, rec)
 	return apply.Enqueued(again, rec.State, false), nil

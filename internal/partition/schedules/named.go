@@ -77,6 +77,24 @@ func changed(now int64, old *messages.NamedSchedule, c *messages.ChangeSchedule)
 	return s
 }
 
+// transferNamed changes the owner of named schedules, and keeps their ticks.
+func transferNamed(ctx *apply.Context, c *messages.TransferSchedules) (*messages.Reply, *messages.Error) {
+	k, refusal := openSocket(ctx, "transfer", c.Socket)
+	if refusal != nil {
+		return nil, refusal
+	}
+	table := schedule.Open(ctx.Tx, k.Number)
+	for _, name := range c.Names {
+		if s := schedule.LoadNamed(ctx.Tx, k.Number, name); s.GetCall() != nil && s.OwnedBy(c.User, c.UserId) {
+			table.Unlist(s)
+			s.Call.Owner, s.OwnerId = c.Successor, c.SuccessorId
+			table.Put(s)
+		}
+	}
+	table.Close()
+	return &messages.Reply{}, nil
+}
+
 func openSocket(ctx *apply.Context, op, id string) (*socket.Socket, *messages.Error) {
 	if ctx.Partition.Level < messages.LevelNamedSchedules {
 		return nil, messages.Errorf(messages.Unavailable, op, "socket "+id, "the partition has not reached feature level %d yet", messages.LevelNamedSchedules)

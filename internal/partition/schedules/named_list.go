@@ -40,6 +40,9 @@ func ListNamed(view kv.View, q *messages.NamedSchedulesQuery) *messages.NamedSch
 			if q.Name != "" && s.Name != q.Name {
 				break
 			}
+			if q.User != "" && !s.OwnedBy(q.User, q.UserId) {
+				continue
+			}
 			if len(page.Schedules) >= int(q.Rows) || size > maxPageBytes {
 				page.Next = append(binary.BigEndian.AppendUint32(nil, k.Number), s.Name...)
 				return page

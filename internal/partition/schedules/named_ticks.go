@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/calls"
+	"github.com/elasticcode/flow/internal/partition/letters"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/schedule"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
@@ -107,6 +108,15 @@ func backfill(ctx *apply.Context, c *messages.Backfill) (*messages.Reply, *messa
 			}
 			acceptTick(ctx, k, id, c.Name, c.Call, nominal, true)
 			result.Calls++
+		} else if c.Failed && ctx.Partition.Level >= messages.LevelScheduleRules {
+			redriven, refusal := letters.RedriveLatest(ctx, id)
+			if refusal != nil {
+				result.Stopped = refusal.Info()
+				break
+			}
+			if redriven {
+				result.Calls++
+			}
 		}
 		result.Done++
 	}

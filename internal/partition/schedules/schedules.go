@@ -17,7 +17,7 @@ import (
 )
 
 // Commands are those about schedules.
-var Commands = []apply.Command{apply.On(Fire), apply.On(changeNamed), apply.Always(fireNamed), apply.On(backfill)}
+var Commands = []apply.Command{apply.On(Fire), apply.On(changeNamed), apply.Always(fireNamed), apply.On(backfill), apply.On(transferNamed)}
 
 const (
 	opTick      = "tick"

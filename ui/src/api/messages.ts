@@ -1256,6 +1256,8 @@ export interface ObjectResponse {
   pinned?: boolean;
   cancelled?: string[];
   canary?: CanaryCounts;
+  transferredSchedules?: string;
+  stoppedSchedules?: string;
 }
 
 export interface Gate {
@@ -1312,6 +1314,8 @@ export interface CanaryCounts {
   id?: string;
   functions?: CanaryFunction[];
   pinned?: string;
+  busySlots?: number;
+  unproven?: string[];
 }
 
 export interface CanaryFunction {
@@ -1320,6 +1324,11 @@ export interface CanaryFunction {
   oldFailures?: string;
   newCalls?: string;
   newFailures?: string;
+  oldStarted?: string;
+  newStarted?: string;
+  since?: string;
+  oldLongest?: string;
+  hanging?: string;
 }
 
 export interface UpdateRequest {
@@ -1480,6 +1489,7 @@ export interface BackfillScheduleRequest {
   name?: string;
   since?: string;
   until?: string;
+  failed?: boolean;
 }
 
 export interface BackfillScheduleResponse {

@@ -17,6 +17,8 @@ const (
 	Lost      = "lost"
 	Expired   = "expired"
 
+	Interrupted = "interrupted" // the attempt was asked to stop, because its commit was withdrawn
+
 	// Of workflows:
 	Paused    = "paused"
 	Resumed   = "resumed"

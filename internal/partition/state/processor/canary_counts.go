@@ -19,19 +19,13 @@ func countsKey(id, function string) []byte {
 	return append(codec.Text([]byte(counts), id), function...)
 }
 
-// Count records the outcome of a call on the canary's commit or on the old one.
-func Count(tx kv.Tx, id, function string, canary, failed bool) {
+// Count lets update change the counts of a function, and stores them if it returns true.
+func Count(tx kv.Tx, id, function string, update func(*messages.CanaryFunction) bool) {
 	key := countsKey(id, function)
 	value, _ := tx.Get(key)
-	f := decodeCounts(id, value)
-	calls, failures := &f.OldCalls, &f.OldFailures
-	if canary {
-		calls, failures = &f.NewCalls, &f.NewFailures
+	if f := decodeCounts(id, value); update(f) {
+		putCode(tx, key, f)
 	}
-	if *calls++; failed {
-		*failures++
-	}
-	putCode(tx, key, f)
 }
 
 // Counts returns what Count has recorded, sorted by function.

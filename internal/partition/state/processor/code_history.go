@@ -84,6 +84,16 @@ func VersionAt(view kv.View, id string, pinned uint64) (version *messages.Former
 	return nil, false
 }
 
+// CodeOf returns the serving, canary or replaced code with a commit, or nil if it is no longer stored.
+func (p *Processor) CodeOf(view kv.View, commit string) *messages.Code {
+	for _, code := range []*messages.Code{p.Config.GetCode(), p.Config.GetCanary().GetCode()} {
+		if code.GetCommit() == commit {
+			return code
+		}
+	}
+	return FormerCode(view, p.ID, commit)
+}
+
 // FormerCode returns replaced code by its commit, or nil if it is no longer stored.
 func FormerCode(view kv.View, id, commit string) *messages.Code {
 	for _, code := range codesOf(versions(view, id)...) {

@@ -45,6 +45,8 @@ const (
 	CutLine   Kind = 22 // what has arrived in all sinks of a socket leaves its line; target: its number
 	Clear     Kind = 17 // arrivals that have died are dropped
 
+	Withdrawn Kind = 27 // attempts of a withdrawn commit may be overdue; target: the processor's ID, a space and the commit
+
 	CompactMetrics Kind = 28 // old rows of metrics are merged or deleted; target: empty, or the pressure and the next key of a running pass
 )
 

@@ -3,8 +3,10 @@ package workflow
 import (
 	"bytes"
 	"fmt"
+	"strconv"
 
 	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -50,7 +52,9 @@ func (e *Engine) keepSkipped(pipeline, until uint32) {
 func (e *Engine) variables(n uint32, input []byte) (values []*messages.NamedValue) {
 	for _, v := range e.part(n).Evaluation.GetVariables() {
 		value := input
-		if v.Source != messages.VariableSource_VARIABLE_INCOMING {
+		if v.Source == messages.VariableSource_VARIABLE_STARTED {
+			value = strconv.AppendInt(nil, e.started(), 10)
+		} else if v.Source != messages.VariableSource_VARIABLE_INCOMING {
 			value = e.variable(v)
 		}
 		if len(value) > 0 {
@@ -91,4 +95,12 @@ func CheckVariables(view kv.View) (errs []error) {
 		}
 	}
 	return errs
+}
+
+// started returns when the top-level workflow started. Its record may not be stored yet in that command.
+func (e *Engine) started() int64 {
+	if rec, ok := call.Get(e.tx, e.state.Tree); ok {
+		return rec.Received
+	}
+	return e.now
 }

@@ -120,14 +120,14 @@ class Schedules:
         """Deletes a schedule, or raises `NotFound`. Calls that it has created continue."""
         self._ask("DeleteSchedule", name)
 
-    def backfill(self, name: str | None = None, *, since: datetime, until: datetime | None = None) -> int:
+    def backfill(self, name: str | None = None, *, since: datetime, until: datetime | None = None, failed: bool = False) -> int:
         """Creates the calls of up to 10,000 past ticks, oldest first, and returns their number.
 
         `since` is inclusive and `until` is exclusive. Ticks whose calls Flow still remembers are skipped. Without a
-        name, this method uses the socket's own schedule.
+        name, this method uses the socket's own schedule. With `failed=True`, it also reruns the ticks that are dead letters.
         """
         period = {"since": _time.microseconds(since, "since"), "until": 0 if until is None else _time.microseconds(until, "until")}
-        return int(self._ask("BackfillSchedule", name, **period).get("calls", 0))
+        return int(self._ask("BackfillSchedule", name, **period, **({"failed": True} if failed else {})).get("calls", 0))
 
     def list(self) -> Iterator[Schedule]:
         """Yields the schedules in the order of their names. It reads them in pages."""

@@ -1,0 +1,128 @@
+package calls
+
+import (
+	"strings"
+	"time"
+
+	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/journal"
+	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
+)
+
+// A commit is withdrawn if it is rolled back, or if its canary ends without a promotion. Its attempts may
+// hang, so they are interrupted while other calls wait for their slots. This charges no retry.
+//
+// A call that is pinned to the commit can run no other. It first leaves the slot to other calls, and then
+// gets twice as long. A slow call therefore finishes, and a hanging one takes a small share of a slot.
+
+const (
+	withdrawnGrace = int64(10 * time.Second / time.Microsecond)
+	withdrawnCheck = withdrawnGrace / 2
+	// pinnedPause is the delay of an interrupted pinned call, as a multiple of its grace period.
+	pinnedPause  = 10
+	maxDoublings = 16
+)
+
+// WatchWithdrawn starts watching the commits that a processor's new configuration withdraws.
+func WatchWithdrawn(ctx *apply.Context, old, fresh *messages.ConfigureProcessor) {
+	watch := func(commit string) {
+		if ctx.Partition.Level >= messages.LevelCanaryEvidence && !isDeployed(fresh, commit) {
+			checkWithdrawnAfter(ctx, fresh.Processor, commit, withdrawnGrace)
+		}
+	}
+	if route := old.GetCanary(); route.GetShare() > 0 {
+		watch(route.Code.Commit)
+	}
+	if fresh.RolledBack && old != nil {
+		watch(old.Commit)
+	}
+}
+
+// checkWithdrawnAfter sets the timer of a commit. It rounds the time up, so that the timers merge.
+func checkWithdrawnAfter(ctx *apply.Context, processor, commit string, delay int64) {
+	at := ((ctx.Now+delay)/withdrawnCheck + 1) * withdrawnCheck
+	ctx.SetTimer(timer.Timer{At: at, Kind: timer.Withdrawn, Target: processor + " " + commit})
+}
+
+func isDeployed(c *messages.ConfigureProcessor, commit string) bool {
+	return c.GetCommit() == commit || c.GetCanary().GetShare() > 0 && c.Canary.Code.Commit == commit
+}
+
+// InterruptWithdrawn interrupts the overdue attempts of a withdrawn commit. It repeats while calls use
+// that commit, which also repeats a request that did not reach its slot.
+func InterruptWithdrawn(ctx *apply.Context, t timer.Timer) {
+	id, commit, _ := strings.Cut(t.Target, " ")
+	if processor.Load(ctx.Tx, id, nil).Config == nil {
+		return // it was deleted
+	}
+	p := ctx.Processor(id)
+	if isDeployed(p.Config, commit) {
+		return
+	}
+	used, starved := journal.Code(ctx.Tx, id, commit) != nil, p.Leases() && p.Turns.Any() && !p.Credits.Free()
+	for _, l := range ctx.SlotsOf(p) {
+		for _, lease := range l.Leases {
+			rec, ok := call.Get(ctx.Tx, lease.Seq)
+			if !ok || lease.Aborting || rec.Commit != commit {
+				continue
+			}
+			if used = true; !starved || ctx.Now-rec.Started < graceOf(ctx, rec) {
+				continue
+			}
+			if !wasInterrupted(rec) {
+				rec = Load(ctx, lease.Seq)
+				rec.Note(ctx.Now, call.Interrupted, "its commit was rolled back or rejected, and other calls need its slot")
+				ctx.Recent.Calls.Put(ctx.Tx, rec)
+			}
+			abort := AbortEffect(l, lease)
+			abort.Requeue = true
+			ctx.Effects = append(ctx.Effects, abort)
+		}
+	}
+	if used {
+		checkWithdrawnAfter(ctx, id, commit, 0)
+	}
+}
+
+// graceOf returns how long a call's attempt may keep others waiting, in microseconds.
+func graceOf(ctx *apply.Context, rec *call.Record) int64 {
+	if rec.Kind.Durable() || !isPinned(ctx, rec) {
+		return withdrawnGrace
+	}
+	return withdrawnGrace << min(rec.Attempt-1, maxDoublings)
+}
+
+// isPinned reports whether a call's next attempt would run the same commit.
+func isPinned(ctx *apply.Context, rec *call.Record) bool {
+	k := ctx.MustSocket(rec.Socket)
+	return rec.Kind.IsStep() || rec.Step.GetCommit() != "" || codeOf(ctx.Tx, ctx.Processor(k.Config.Processor), k, rec).GetCommit() == rec.Commit
+}
+
+// wasInterrupted reports whether a call's current attempt was asked to stop.
+func wasInterrupted(rec *call.Record) bool {
+	for _, e := range rec.Events {
+		if e.Name == call.Interrupted && e.Attempt == rec.Attempt {
+			return true
+		}
+	}
+	return false
+}
+
+// requeueInterrupted handles a call whose interrupted attempt has stopped.
+func requeueInterrupted(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	switch {
+	case rec.Kind.Durable():
+		ctx.Journals.Stall(ctx, k, rec, "it hangs on a commit that was rolled back or rejected")
+	case isPinned(ctx, rec):
+		delay := pinnedPause * graceOf(ctx, rec)
+		rec.Note(ctx.Now, call.Retried, "in "+(time.Duration(delay)*time.Microsecond).String()+": the call is pinned to that commit")
+		checkWithdrawnAfter(ctx, k.Config.Processor, rec.Commit, delay+withdrawnGrace)
+		retryAfter(ctx, k, rec, delay)
+	default:
+		requeue(ctx, k, rec, call.Retried, "on the serving commit")
+	}
+}
