@@ -223,13 +223,8 @@ func (e *Engine) typeReason(message string) string {
 		name, _, _ := strings.Cut(rest, "'")
 		return e.unknown(name)
 	}
-	if strings.Contains(message, "(int, double)") || strings.Contains(message, "(double, int)") {
-		return message + "; " + convertHint
-	}
 	return message
 }
-
-const convertHint = "to combine an integer with a decimal number, convert the integer with double()"
 
 // reader finds the variables that an expression reads.
 type reader struct {
@@ -247,8 +242,10 @@ func (r *reader) walk(e ast.Expr, bound []string) {
 			r.uses = append(r.uses, tree.Use{Name: tree.VarSteps + field, Line: at.line, Column: at.column})
 			return
 		case varRun:
-			if field != "id" {
-				r.reject(at.errorf("the variable \"run\" has no field %q; its only field is \"id\"", field))
+			if field == "started" {
+				r.uses = append(r.uses, tree.Use{Name: tree.VarStarted, Line: at.line, Column: at.column})
+			} else if field != "id" {
+				r.reject(at.errorf("the variable \"run\" has no field %q; its fields are \"id\" and \"started\"", field))
 			}
 			return
 		}

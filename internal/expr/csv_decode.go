@@ -2,6 +2,7 @@ package expr
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
+	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 )
@@ -32,15 +34,19 @@ func decodeCSV(args ...ref.Val) ref.Val {
 }
 
 func csvRows(args []ref.Val) ([]ref.Val, error) {
-	options, err := csvOptionsOf(args[1:], "delimiter", "header", "skip")
+	options, err := csvOptionsOf(args[1:], "delimiter", "header", "skip", "encoding")
 	if err != nil {
 		return nil, err
 	}
-	text, err := csvText(args[0])
+	text, err := csvText(args[0], options.encoding)
 	if err != nil {
 		return nil, err
 	}
-	records, err := newCSVReader(text, options).read(-1)
+	r := newCSVReader(text, options)
+	if line := r.headerBelowTitle(); line > 0 && options.header {
+		return nil, fmt.Errorf(`the header seems to be on line %d, below a title or comment; set the option {"skip": %d}, or a delimiter`, line, line-1)
+	}
+	records, err := r.read(-1)
 	if err != nil {
 		return nil, err
 	}
@@ -58,8 +64,11 @@ func csvRows(args []ref.Val) ([]ref.Val, error) {
 }
 
 // csvText returns a string as it is, and decodes bytes in the encodings that spreadsheets write.
-func csvText(value ref.Val) (string, error) {
+func csvText(value ref.Val, declared encoding.Encoding) (string, error) {
 	if text, ok := value.(types.String); ok {
+		if declared != nil {
+			return "", errors.New("the option encoding needs bytes; read the file as base64, and use base64.decode")
+		}
 		return string(text), nil
 	}
 	raw, ok := value.(types.Bytes)
@@ -69,6 +78,8 @@ func csvText(value ref.Val) (string, error) {
 		err = fmt.Errorf("expected a string or bytes, but got the type %s", typeName(value))
 	case bytes.HasPrefix(raw, []byte("\xff\xfe")), bytes.HasPrefix(raw, []byte("\xfe\xff")):
 		raw, err = unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder().Bytes(raw)
+	case declared != nil && !bytes.HasPrefix(raw, []byte(byteOrderMark)):
+		raw, err = declared.NewDecoder().Bytes(raw)
 	case !utf8.Valid(raw):
 		raw, err = charmap.Windows1252.NewDecoder().Bytes(raw)
 	}
@@ -175,6 +186,27 @@ func (r csvReader) detectDelimiter() byte {
 	return best
 }
 
+// headerBelowTitle returns the line of a table's header if earlier lines would turn that table into one
+// column. Otherwise it returns 0. The values of a real column can contain delimiters too, so it needs a
+// comment sign, or names above numbers.
+func (r csvReader) headerBelowTitle() int {
+	if r.delimiter != '\n' {
+		return 0
+	}
+	comment := strings.HasPrefix(r.rest, "#")
+	for last := r.line + csvSample; r.delimiter == '\n' && r.line < last && r.rest != ""; r.delimiter = r.detectDelimiter() {
+		r.skipLine()
+	}
+	records, _ := r.read(csvSample) // the caller's own read reports an error
+	if r.delimiter == '\n' || len(records) < 2 || len(records[0].fields) != len(records[1].fields) || slices.ContainsFunc(records[0].fields, amount.MatchString) {
+		return 0
+	}
+	if comment || slices.ContainsFunc(records[1].fields, amount.MatchString) {
+		return records[0].line
+	}
+	return 0
+}
+
 // read returns up to limit records, or all of them if limit is negative. It skips empty lines.
 func (r csvReader) read(limit int) (records []csvRecord, err error) {
 	for total := 0; r.rest != "" && len(records) != limit; r.skipLine() {
@@ -210,9 +242,17 @@ func (r *csvReader) field() (text string, quoted bool, err error) {
 	if end < 0 {
 		return "", true, fmt.Errorf("line %d has a quoted field without a closing quote", r.line)
 	}
+	start := r.rest
 	text, r.rest = inside[:end], inside[end+1:]
+	if strings.TrimSpace(r.unquoted()) != "" { // the quotes are part of the value, as in "Big" box
+		if strings.ContainsAny(text, "\r\n"+string(r.delimiter)) {
+			return "", true, fmt.Errorf(`line %d has a stray quote; inside a quoted field, write each quote as ""`, r.line)
+		}
+		r.rest = start
+		return r.unquoted(), false, nil
+	}
 	r.line += strings.Count(text, "\n") + strings.Count(text, "\r") - strings.Count(text, "\r\n")
-	return strings.ReplaceAll(text, `""`, `"`) + strings.TrimRight(r.unquoted(), " "), true, nil
+	return strings.ReplaceAll(text, `""`, `"`), true, nil
 }
 
 // closingQuote returns the index of the first quote that is not doubled, or -1.

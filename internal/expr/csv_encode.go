@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"cel.dev/cel-go/common/types"
@@ -13,7 +15,7 @@ import (
 
 // encodeCSV implements csv.encode.
 func encodeCSV(args ...ref.Val) ref.Val {
-	options, err := csvOptionsOf(args[1:], "columns", "delimiter", "header", "bom", "escape_formulas")
+	options, err := csvOptionsOf(args[1:], "columns", "delimiter", "header", "bom", "escape_formulas", "keep_numbers", "check_columns")
 	w := &csvWriter{csvOptions: options}
 	if err == nil {
 		err = w.table(args[0])
@@ -23,6 +25,9 @@ func encodeCSV(args ...ref.Val) ref.Val {
 	}
 	return types.String(w.out.String())
 }
+
+// amount matches a number with any separators. It cannot be a formula.
+var amount = regexp.MustCompile(`^-?\d[\d.,]*$`)
 
 type csvWriter struct {
 	csvOptions
@@ -36,6 +41,11 @@ func (w *csvWriter) table(value ref.Val) error {
 	}
 	if w.delimiter = cmp.Or(w.delimiter, ','); w.columns == nil {
 		w.columns = allKeys(rows)
+	} else if w.checkColumns {
+		keys := allKeys(rows)
+		if i := slices.IndexFunc(w.columns, func(name ref.Val) bool { return !slices.Contains(keys, name) }); i >= 0 && len(keys) > 0 {
+			return fmt.Errorf("no row has the column %.40q; the rows have %.40q", w.columns[i], keys[:min(len(keys), 20)])
+		}
 	}
 	if w.bom {
 		w.out.WriteString(byteOrderMark)
@@ -118,7 +128,7 @@ func (w *csvWriter) text(value ref.Val) (string, error) {
 			return e.String(), nil
 		}
 	}
-	if w.escapeFormulas && strings.IndexAny(string(text), "=+-@\t\r") == 0 {
+	if w.escapeFormulas && strings.IndexAny(string(text), "=+-@\t\r") == 0 && (!w.keepNumbers || !amount.MatchString(string(text))) {
 		text = "'" + text
 	}
 	return string(text), nil

@@ -10,6 +10,8 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/htmlindex"
 )
 
 // csvOptions is the second argument of csv.decode and csv.encode.
@@ -20,6 +22,9 @@ type csvOptions struct {
 	columns        []ref.Val // strings
 	bom            bool
 	escapeFormulas bool
+	keepNumbers    bool
+	checkColumns   bool
+	encoding       encoding.Encoding // nil if it is not set
 }
 
 // csvOptionsOf reads the options in args, which has at most one element. known lists the options
@@ -57,6 +62,11 @@ func (o *csvOptions) set(name string, value ref.Val) error {
 			return errors.New(`the option delimiter must be one ASCII character, such as ";" or "\t", and not a quote, a space or a line break`)
 		}
 		o.delimiter = text[0]
+	case "encoding":
+		name, _ := value.(types.String)
+		if o.encoding, _ = htmlindex.Get(string(name)); o.encoding == nil {
+			return fmt.Errorf(`unknown encoding %.40q; use a name such as "windows-1250" or "shift_jis"`, name)
+		}
 	case "skip":
 		n, ok := value.(types.Int)
 		if !ok || n < 0 {
@@ -74,7 +84,7 @@ func (o *csvOptions) set(name string, value ref.Val) error {
 		if !ok {
 			return fmt.Errorf("the option %s must be true or false", name)
 		}
-		*map[string]*bool{"header": &o.header, "bom": &o.bom, "escape_formulas": &o.escapeFormulas}[name] = bool(on)
+		*map[string]*bool{"header": &o.header, "bom": &o.bom, "escape_formulas": &o.escapeFormulas, "keep_numbers": &o.keepNumbers, "check_columns": &o.checkColumns}[name] = bool(on)
 	}
 	return nil
 }

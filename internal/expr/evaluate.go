@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
-	"cel.dev/cel-go/common/ast"
-	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
@@ -79,7 +78,9 @@ func (r *evaluation) bind(variables map[string]json.RawMessage, run string) erro
 			return fmt.Errorf("cannot read %s: %w", name, err)
 		}
 		r.decimals = r.decimals || containsDecimal(value)
-		if step, ok := strings.CutPrefix(name, tree.VarSteps); ok {
+		if micros, ok := value.(types.Int); ok && name == tree.VarStarted {
+			r.variables[varRun] = types.NewStringInterfaceMap(types.DefaultTypeAdapter, map[string]any{"id": run, "started": time.UnixMicro(int64(micros)).UTC()})
+		} else if step, ok := strings.CutPrefix(name, tree.VarSteps); ok {
 			steps[types.String(step)] = value
 		} else {
 			r.variables[name] = value
@@ -190,24 +191,7 @@ func (c *compiled) failure(err error) *tree.ExpressionError {
 	if !strings.HasPrefix(err.Error(), "no such overload") {
 		return at.errorf("%.500s", err)
 	}
-	reason := "the operation does not apply to values of these types"
-	switch c.functionAt(failed.NodeID()) {
-	case operators.Add:
-		reason += "; to add a number to text, convert it with string(); " + convertHint
-	case operators.Subtract, operators.Multiply, operators.Divide:
-		reason += "; " + convertHint
-	}
-	return at.errorf("%s", reason)
-}
-
-// functionAt returns the function that the node with an ID calls, or "".
-func (c *compiled) functionAt(id int64) (name string) {
-	ast.PostOrderVisit(c.ast.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
-		if e.ID() == id && e.Kind() == ast.CallKind {
-			name = e.AsCall().FunctionName()
-		}
-	}))
-	return name
+	return at.errorf("the operation does not apply to values of these types%s", strings.TrimPrefix(err.Error(), "no such overload"))
 }
 
 // unplaced converts an error that belongs to a whole expression. It returns nil for nil.

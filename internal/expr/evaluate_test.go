@@ -37,6 +37,11 @@ func TestResults(t *testing.T) {
 		{"value", "[prev.sort(), [prev].flatten(), prev.distinct(), sets.contains(prev, [1]), math.greatest(prev), math.round(1.6)]", "[2,1,2]", "[[1,2,2],[2,1,2],[2,1],true,2,2.0]"},
 		{"value", "[url.encode(prev), [{'a': 1}].map(url, url.a)]", `"a/b?c&d#e f+%é~"`, `["a%2Fb%3Fc%26d%23e%20f%2B%25%C3%A9~",[1]]`},
 		{"value", "prev.map(id, url.encode(id))", "[-7,9223372036854775809]", `["-7","9223372036854775809"]`},
+		{"value", "[prev * 1.5, 0.5 + prev, 1 - 0.5, prev / 8.0, [prev].sum(), [0.1, 0.2].sum(), [].sum()]", "100", "[150.0,100.5,0.5,12.5,100,0.3,0]"},
+		{"value", "prev.map(n, string(n))", "[1250000.5,2.0,0.00001,1e21]", `["1250000.5","2","0.00001","1e+21"]`},
+		{"value", `[regex.extract(prev, r"#(\d+)"), html.escape(prev)]`, `"<a>#12"`, `["12","&lt;a&gt;#12"]`},
+		{"value", "prev.map(date, date.parse(date, '%d.%m.%Y', 'Europe/Berlin'))", `["01.07.2026"," 1.2.2026"]`, `["2026-06-30T22:00:00Z","2026-01-31T23:00:00Z"]`},
+		{"value", "date.text(timestamp(prev), '%F %H:%M', 'Asia/Tokyo')", `"2026-01-01T20:00:00Z"`, `"2026-01-02 05:00"`},
 		{"template", "", "0", `""`},
 		{"filter", "item.n >= size(prev)", `[{"n":1},{"n":2}]`, `[{"n":2}]`},
 		{"filter", "true", "[]", "[]"},
@@ -49,8 +54,12 @@ func TestResults(t *testing.T) {
 
 func TestFailuresNameTheirCause(t *testing.T) {
 	for _, c := range []struct{ key, text, prev, want string }{
-		{"value", "prev * 1.5", "1", "column 6: the operation does not apply to values of these types; to combine an integer with a decimal number, convert the integer with double()"},
-		{"value", "1 * 1.5", "1", "double()"},
+		{"value", "prev * 1.5", `"1"`, "column 6: cannot compute string * double; convert text with double()"},
+		{"value", "1 - prev", "null", "cannot compute int - null"},
+		{"value", "prev.sum()", `[1,"2"]`, "element 1 has the type string"},
+		{"value", "prev.sum()", "[9223372036854775807,1]", "overflow"},
+		{"value", "date.parse(prev, '%d.%m.%Y')", `"31.02.2026"`, `"31.02.2026" is not a date in the format`},
+		{"value", "date.parse(prev, 'YYYY')", `"2026"`, "the format must have fields"},
 		{"value", "'/orders/' + prev", "1", "string()"},
 		{"value", "prev.rows.map(r, r)", "{}", "column 5: no such key: rows"},
 		{"value", "1.0 / 0.0", "0", "cannot be converted to JSON"},

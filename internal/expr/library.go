@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"html"
 	"net/url"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ import (
 func newWorkflowEnv() (*cel.Env, error) {
 	text := cel.StringType
 	return newEnv(cel.Variable(tree.VarInput, cel.DynType), cel.Variable(tree.VarPrev, cel.DynType), cel.Variable(tree.VarItem, cel.DynType),
-		cel.Variable(varSteps, cel.MapType(text, cel.DynType)), cel.Variable(varRun, cel.MapType(text, text)))
+		cel.Variable(varSteps, cel.MapType(text, cel.DynType)), cel.Variable(varRun, cel.MapType(text, cel.DynType)))
 }
 
 func newPageEnv() (*cel.Env, error) { return newEnv(cel.Variable(VarPage, cel.DynType)) }
@@ -28,11 +29,14 @@ func newPageEnv() (*cel.Env, error) { return newEnv(cel.Variable(VarPage, cel.Dy
 // newEnv declares some variables, and the functions of all expressions.
 func newEnv(variables ...cel.EnvOption) (*cel.Env, error) {
 	text, one, two := cel.StringType, []*cel.Type{cel.DynType}, []*cel.Type{cel.DynType, cel.DynType}
-	return cel.NewEnv(append(variables,
+	return cel.NewCustomEnv(append(slices.Concat(standardLibrary(), variables),
 		cel.CrossTypeNumericComparisons(true), cel.DefaultUTCTimeZone(true), cel.OptionalTypes(),
 		cel.Function(sortedFunction, cel.Overload("sorted_range", []*cel.Type{cel.DynType}, cel.DynType, cel.UnaryBinding(sorted))),
 		roundingFunction(roundFunction, round), roundingFunction(roundAllFunction, roundAll), roundingFunction(roundListFunction, roundList),
-		ext.Strings(), ext.Math(), ext.Lists(), ext.Sets(), ext.Bindings(), ext.TwoVarComprehensions(),
+		ext.Strings(), ext.Math(), ext.Lists(), ext.Sets(), ext.Bindings(), ext.TwoVarComprehensions(), ext.Regex(),
+		dateFunction("date.parse", text, cel.TimestampType, parseDate), dateFunction("date.text", cel.TimestampType, text, formatDate),
+		cel.Function("sum", cel.MemberOverload("list_sum", []*cel.Type{cel.ListType(cel.DynType)}, cel.DynType, cel.UnaryBinding(sum))),
+		cel.Function("html.escape", cel.Overload("escape_html", []*cel.Type{text}, text, cel.UnaryBinding(escapeHTML))),
 		ext.Encoders(ext.EncodersVersion(0)), // only base64, because its JSON functions exceed any cost limit
 		cel.Function("json.encode", cel.Overload("encode_json", []*cel.Type{cel.DynType}, text, cel.UnaryBinding(encodeJSON))),
 		cel.Function("json.decode", cel.Overload("decode_json", []*cel.Type{text}, cel.DynType, cel.UnaryBinding(decodeJSON))),
@@ -96,6 +100,10 @@ func encodeURL(value ref.Val) ref.Val {
 		return types.WrapErr(errTooLarge)
 	}
 	return types.String(encoded)
+}
+
+func escapeHTML(text ref.Val) ref.Val {
+	return types.String(html.EscapeString(string(text.(types.String))))
 }
 
 // sortedFunction cannot be written in an expression, because its name is not an identifier.
