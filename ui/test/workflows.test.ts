@@ -37,7 +37,8 @@ test("an approved workflow continues, and the page updates", async () => {
   await page.getByRole("row", { name: /media.publish not begun/ }).waitFor();
   await page.getByRole("row", { name: /workflow premiere waiting/ }).waitFor();
   await page.getByRole("button", { name: "Review…" }).first().click();
-  await page.getByLabel("Value to approve with").fill('{"by": "ada"}');
+  await page.getByText("Approving passes on the value under review unchanged.").waitFor();
+  assert.equal(await page.getByLabel("Value to approve with").count(), 0);
   await page.getByRole("button", { name: "Approve", exact: true }).click();
   await page.getByRole("row", { name: /media.publish finished/ }).waitFor();
   assert.equal((await network.ended(sent.awaiting)).state, "finished");

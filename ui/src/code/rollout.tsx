@@ -14,7 +14,7 @@ interface Props {
   act: (work: Promise<unknown>) => void;
 }
 
-/** The number of counted canary calls that a promotion needs. */
+/** The number of successful canary calls that a promotion needs. */
 const minCalls = 50;
 
 const update = (name: string, field: "lock" | "canary", value: string) =>
@@ -87,16 +87,22 @@ export function CanarySetting({ name, p }: Omit<Props, "act">) {
   );
 }
 
+function unfinished(started: number | string = 0, counted: number | string = 0): string {
+  const calls = Number(started) - Number(counted);
+  return calls > 0 ? ` (${calls} unfinished)` : "";
+}
+
 /** CanaryOutcomes compares the two commits of a canary that has started. */
 export function CanaryOutcomes({ p, counts }: { p: Processor; counts: CanaryCounts | undefined }) {
   const run = p.canaryRun;
   if (!run?.id) return null;
   const functions = counts?.functions ?? [];
-  const calls = functions.reduce((sum, f) => sum + Number(f.newCalls ?? 0), 0);
+  const calls = functions.reduce((sum, f) => sum + Number(f.newCalls ?? 0) - Number(f.newFailures ?? 0), 0);
   return (
     <>
       <h3>Canary</h3>
-      {run.state === "running" && calls < minCalls && <p className="muted">A promotion needs {count(minCalls - calls, "more call")} on the new commit.</p>}
+      {run.state === "running" && calls < minCalls && <p className="muted">A promotion needs {count(minCalls - calls, "more successful call")} on the new commit.</p>}
+      {run.state === "running" && counts?.unproven && <p className="muted">A promotion waits until <Text>{counts.unproven.join(", ")}</Text> can succeed as often as on the old commit.</p>}
       {run.reason && <p className="bad wrap"><Text>{run.reason}</Text></p>}
       <table aria-label="Canary outcomes">
         <thead>
@@ -110,8 +116,8 @@ export function CanaryOutcomes({ p, counts }: { p: Processor; counts: CanaryCoun
           {functions.map((f) => (
             <tr key={f.function}>
               <td><Text className="mono">{f.function}</Text></td>
-              <td className="number">{f.newFailures ?? 0} of {f.newCalls ?? 0}</td>
-              <td className="number">{f.oldFailures ?? 0} of {f.oldCalls ?? 0}</td>
+              <td className="number">{f.newFailures ?? 0} of {f.newCalls ?? 0}{unfinished(f.newStarted, f.newCalls)}</td>
+              <td className="number">{f.oldFailures ?? 0} of {f.oldCalls ?? 0}{unfinished(f.oldStarted, f.oldCalls)}</td>
             </tr>
           ))}
           {run.added?.map((added) => (

@@ -6,6 +6,7 @@ import { SocketLink } from "../common/call";
 import { Command, shellQuote } from "../common/components";
 import { count } from "../common/count";
 import { Text } from "../common/text";
+import { Schedules } from "../pages/schedules";
 import { href, Link } from "../router";
 
 /** Facts is a list of names and values. It omits rows without a value. */
@@ -40,7 +41,6 @@ export function Triggers({ socket, plugs, processor }: { socket: FlowSocket; plu
     <>
       <Facts
         rows={[
-          ["Schedule", socket.schedule ? <Link to={href("/schedules")}>{socket.schedule}</Link> : <span className="muted">none</span>],
           ["HTTP endpoint", path ? <Text className="mono">{`POST ${location.origin}${prefix}${path.replace(/\/$/, "")}/${socket.function}`}</Text> : <span className="muted">none</span>],
           ["Queue", <>{queueLink(socket)} <Text className="muted">{socket.queueType === "fanout" ? "every message" : `routing key ${socket.binding || socket.name}`}</Text></>],
           ["Input from", list("target", "source")],
@@ -49,6 +49,7 @@ export function Triggers({ socket, plugs, processor }: { socket: FlowSocket; plu
         ]}
       />
       <p><Link to={href("/flows", { at: socket.name })}>Show in Flows</Link></p>
+      <Schedules socket={socket.name} />
     </>
   );
 }

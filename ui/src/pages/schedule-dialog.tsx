@@ -1,33 +1,56 @@
 import { useState } from "react";
-import { callApi, toApiError, type ApiError } from "../api/client";
+import { ApiError, callApi, toApiError } from "../api/client";
 import type { ScheduleInfo } from "../api/messages";
 import { refresh } from "../live/live";
 import { useOnce } from "../live/query";
 import { Dialog, ErrorMessage } from "../common/components";
+import { asJSON, membersOf } from "../common/json";
 import { TextArea } from "../common/text-area";
+import { keysOf } from "../workflow-editor/document";
+import { ignoring, useSavedWorkflow } from "../workflow/saved";
 import { Ticks } from "./schedule-ticks";
 
 const maxSuggestions = 30;
 
-/** ScheduleDialog adds or edits a socket's schedule. */
-export function ScheduleDialog({ of, close }: { of?: ScheduleInfo; close: () => void }) {
-  const [name, setName] = useState(of?.socket ?? "");
+/** inputOf returns a workflow's input from the arguments of its schedule. */
+const inputOf = (data: string): string => (/^\s*[[{]/.test(data) ? (membersOf(data)[0]?.json ?? "") : data);
+
+/** ScheduleDialog adds or edits a schedule. A new one without a name becomes the socket's own, if that is free. */
+export function ScheduleDialog({ of, socket, close }: { of?: ScheduleInfo; socket?: string | undefined; close: () => void }) {
+  const [name, setName] = useState(of?.socket ?? socket ?? "");
+  const [label, setLabel] = useState(of?.name ?? "");
   const typed = name.trim().split(",")[0]; // a comma would start another filter
   const sockets = useOnce("Objects/List", of ? undefined : { kind: "KIND_SOCKET", rows: maxSuggestions, filter: typed && `name=${typed}` }, { debounce: typed ? 150 : 0 });
   const [cron, setCron] = useState(of?.cron ?? "");
   const [timezone, setTimezone] = useState(() => (of ? (of.timezone ?? "") : Intl.DateTimeFormat().resolvedOptions().timeZone));
-  const [scheduleData, setData] = useState(of?.data ?? "");
+  const { saved, ready } = useSavedWorkflow(name.trim());
+  const [edited, setText] = useState<string>();
+  const stored = of?.args ?? of?.kwargs ?? of?.data ?? "";
+  const text = edited ?? (!saved ? stored : of ? inputOf(stored) : (keysOf(saved).data ?? ""));
   const [error, setError] = useState<ApiError>();
+  const save = async () => {
+    const [target, times] = [name.trim(), { cron: cron.trim(), timezone: timezone.trim() }];
+    const data = text.trim() && (saved ? `[${asJSON(text)}]` : text);
+    let named = of ? (of.name ?? "") : label.trim();
+    if (!of) {
+      const { schedules = [] } = await callApi("Objects/ListSchedules", { socket: target, named: true, rows: 1 });
+      if (schedules.some((one) => !one.name)) named ||= times.cron;
+      const taken = named && schedules.some((one) => one.name) && (await callApi("Objects/ListSchedules", { socket: target, name: named }).catch(ignoring("not_found")));
+      if (taken) throw new ApiError("aborted", `${target} already has a schedule named ${named}. Enter another name.`);
+    }
+    if (named) return callApi("Objects/SetSchedule", { socket: target, name: named, ...times, data: data || undefined, overlap: of?.overlap });
+    const own = { ...times, scheduleData: data, scheduleType: "CRON", scheduled: true, schedulePaused: of?.state === "paused" };
+    const fields = ["cron", "timezone", "schedule_data", "schedule_type", "scheduled", "schedule_paused"].map((field) => `socket.${field}`);
+    return callApi("Objects/Update", { kind: "KIND_SOCKET", name: target, object: { kind: "KIND_SOCKET", socket: own }, fields });
+  };
   const schedule = () => {
     setError(undefined);
-    const socket = { cron: cron.trim(), timezone: timezone.trim(), scheduleData: scheduleData.trim() && scheduleData, scheduleType: "CRON", scheduled: true, schedulePaused: of?.state === "paused" };
-    const fields = ["cron", "timezone", "schedule_data", "schedule_type", "scheduled", "schedule_paused"].map((field) => `socket.${field}`);
-    callApi("Objects/Update", { kind: "KIND_SOCKET", name: name.trim(), object: { kind: "KIND_SOCKET", socket }, fields }).then(() => (refresh(), close()), (e: unknown) => setError(toApiError(e)));
+    save().then(() => (refresh(), close()), (e: unknown) => setError(toApiError(e)));
   };
   return (
-    <Dialog title={of ? `Edit the schedule of ${of.socket}` : "Schedule a socket"} close={close}>
+    <Dialog title={of ? `Edit the schedule ${of.name ? `${of.name} ` : ""}of ${of.socket}` : `Schedule ${socket ?? "a socket"}`} close={close}>
       <form onSubmit={(event) => (event.preventDefault(), schedule())}>
-        {!of && (
+        {!of && !socket && (
           <label>
             Socket
             <input list="sockets" value={name} onChange={(event) => setName(event.target.value)} required autoFocus />
@@ -48,15 +71,21 @@ export function ScheduleDialog({ of, close }: { of?: ScheduleInfo; close: () => 
         </label>
         <Ticks cron={cron.trim()} timezone={timezone.trim()} />
         <label>
-          Arguments, as JSON
-          <TextArea className="mono" spellCheck={false} value={scheduleData} placeholder="Default: the tick's time, if the function takes an argument" change={setData} />
+          {saved ? "Input, as JSON or text" : "Arguments, as JSON"}
+          <TextArea className="mono" spellCheck={false} value={text} placeholder="Default: the tick's time, if the function takes an argument" change={setText} />
         </label>
+        {!of && (
+          <label>
+            Name (optional)
+            <input value={label} onChange={(event) => setLabel(event.target.value)} />
+          </label>
+        )}
         {error && <ErrorMessage error={error} />}
         <footer>
           <button type="button" onClick={close}>
             Cancel
           </button>
-          <button className="main">{of ? "Save" : "Schedule"}</button>
+          <button className="main" disabled={!ready}>{of ? "Save" : "Schedule"}</button>
         </footer>
       </form>
     </Dialog>

@@ -13,15 +13,15 @@ import { NamedActions } from "./named-schedules";
 import { ScheduleDialog } from "./schedule-dialog";
 import { cronInWords } from "./schedule-ticks";
 
-/** Schedules shows each schedule's last, next and skipped ticks. */
-export function Schedules() {
+/** Schedules shows each schedule's last, next and skipped ticks. With a socket, it is a section of that socket's page. */
+export function Schedules({ socket }: { socket?: string | undefined }) {
   const pageToken = useRoute().query.get("page") ?? undefined;
-  const live = useLive("Objects/ListSchedules", { next: 2, named: true, rows: 50, pageToken }, 3000);
+  const live = useLive("Objects/ListSchedules", { socket, next: 2, named: true, rows: 50, pageToken }, 3000);
   const [error, setError] = useState<ApiError>();
   const [adding, setAdding] = useQueryFlag("new");
   const [changing, setChanging] = useState<ScheduleInfo>();
   // Only the response for a single socket includes the schedule's arguments.
-  const change = (socket: string) => act(callApi("Objects/ListSchedules", { socket }).then(({ schedules }) => setChanging(schedules?.[0])));
+  const change = ({ socket, name }: ScheduleInfo) => act(callApi("Objects/ListSchedules", { socket, name }).then(({ schedules }) => setChanging(schedules?.[0])));
   const act = (work: Promise<unknown>) => {
     setError(undefined);
     work.then(refresh, (e: unknown) => setError(toApiError(e)));
@@ -29,10 +29,10 @@ export function Schedules() {
   return (
     <section>
       <header className="title">
-        <h1>Schedules</h1>
-        {!!live.data?.schedules?.length && (
+        {socket ? <h2>Schedules</h2> : <h1>Schedules</h1>}
+        {(socket || !!live.data?.schedules?.length) && (
           <div className="actions">
-            <button onClick={() => setAdding(true)}>Schedule a socket…</button>
+            <button onClick={() => setAdding(true)}>{socket ? "Add a schedule…" : "Schedule a socket…"}</button>
           </div>
         )}
       </header>
@@ -63,6 +63,8 @@ export function Schedules() {
                 </tbody>
               </table>
             </div>
+          ) : socket ? (
+            <p className="muted">None</p>
           ) : (
             <Empty title="No schedules yet">
               <p>A schedule runs a socket at set times, such as every weekday at 6:30.</p>
@@ -88,12 +90,12 @@ export function Schedules() {
         </p>
       )}
       {changing && <ScheduleDialog of={changing} close={() => setChanging(undefined)} />}
-      {adding && <ScheduleDialog close={() => setAdding(false)} />}
+      {adding && <ScheduleDialog socket={socket} close={() => setAdding(false)} />}
     </section>
   );
 }
 
-function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Promise<unknown>) => void; change: (socket: string) => void }) {
+function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Promise<unknown>) => void; change: (schedule: ScheduleInfo) => void }) {
   const name = schedule.socket ?? "";
   // A tick's call is among the first calls after the tick. For a frequent schedule, any recent call will do,
   // which keeps the request unchanged.
@@ -169,11 +171,11 @@ function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Pr
       </td>
       <td>
         {schedule.name ? (
-          <NamedActions schedule={schedule} act={act} />
+          <NamedActions schedule={schedule} act={act} edit={() => change(schedule)} />
         ) : (
           <>
             {schedule.cron && schedule.state !== "off" && (
-              <ActionButton permission="UPDATE_SOCKET" on={name} onClick={() => change(name)}>
+              <ActionButton permission="UPDATE_SOCKET" on={name} onClick={() => change(schedule)}>
                 Edit…
               </ActionButton>
             )}{" "}

@@ -51,7 +51,7 @@ export function RunView({ call, workflow, run: { top, partial, error }, graph, c
         {workflow && ended(workflow.state) && row.path && <button title="Start a new workflow from this part" onClick={() => setRerunFrom(row.path)}>{retryVerb(workflow)} from here…</button>}
         {chosen && <button className="icon" aria-label="Close" title="Show the whole run" onClick={() => setQuery({ row: "" }, true)}><IconClose /></button>}
       </Pane>
-      {rerunFrom !== undefined && <RerunDialog verb={retryVerb(owner)} id={owner.id ?? ""} from={rerunFrom} close={() => setRerunFrom(undefined)} />}
+      {rerunFrom !== undefined && <RerunDialog call={owner} from={rerunFrom} close={() => setRerunFrom(undefined)} />}
       {awaited && <ApprovalDialog call={owner} awaited={awaited} close={() => setAwaited(undefined)} />}
     </div>
   );

@@ -58,6 +58,7 @@ function listOf(json = "", key: string): string[] {
 function readStep(json: string): Step {
   if (json.startsWith('"')) return newStep("run", { run: json });
   let keys = keysOf(json);
+  if (keys.time_limit && !keys.timelimit) keys = { ...without(keys, ["time_limit"]), timelimit: keys.time_limit };
   const kind = kinds.find((one) => Object.hasOwn(keys, one));
   if (!kind) throw new Error(`each part must be a function name, or an object with one of these keys: ${kinds.join(", ")}`);
   const own = keys[kind];

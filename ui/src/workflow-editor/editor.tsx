@@ -20,6 +20,7 @@ import { RunView } from "../waterfall/view";
 import { documentOf, useProcessors } from "../workflow/saved";
 import { useChosenRun, type ChosenRun } from "./chosen-run";
 import { SaveDialog, StartDialog } from "./dialogs";
+import { allSteps } from "./document";
 import { useDraft, type Draft } from "./draft";
 import { usePins } from "./pins";
 import { Workbench, type Fault } from "./workbench";
@@ -62,6 +63,9 @@ function useRuns(name: string): CallInfo[] {
   return [...saved, ...drafts].sort((a, b) => Number(b.received) - Number(a.received));
 }
 
+/** encloses reports whether a step's path, which has * for the items of a map, leads to a part of a run. */
+const encloses = (path: string | undefined, part: string): boolean => !!path && path.split(".").every((label, i) => (label === "*" ? i < part.split(".").length : label === part.split(".")[i]));
+
 function Editor({ name, processor, processors }: { name: string; processor: ObjectJSON | undefined; processors: ObjectJSON[] }) {
   const { query } = useRoute();
   const saved = documentOf(processor) ?? "";
@@ -70,7 +74,7 @@ function Editor({ name, processor, processors }: { name: string; processor: Obje
   const readOnly = usePhone();
   const views = { "": "Graph", yaml: "YAML", ...(name && { runs: "Runs", metrics: "Metrics", triggers: "Triggers" }) };
   const view = Object.keys(views).find((key) => key === query.get("view")) ?? "";
-  const [selected, select] = useState<number>();
+  const [clicked, select] = useState<number>();
   const [dialog, setDialog] = useState<"run" | "save">();
   const [input, setInput] = useState("");
   /** Whether the YAML tab has text that is not in the draft yet. */
@@ -78,6 +82,9 @@ function Editor({ name, processor, processors }: { name: string; processor: Obje
   const fault = useFault(draft);
   const runs = useRuns(name);
   const chosen = useChosenRun(query.get("run") ?? runs[0]?.id, draft);
+  // A link from a failed run names a part. The last step that encloses it is the innermost.
+  const part = query.get("part");
+  const selected = clicked ?? (part ? allSteps(draft.root).findLast((step) => encloses(chosen.pathOf(step), part))?.id : undefined);
   const flow = useLive("Objects/Topology", name ? { text: name, rows: 50 } : undefined, 10_000).data;
   const socket = flow?.sockets?.find((one) => one.name === name);
   useEffect(() => {
@@ -140,7 +147,7 @@ function TriggersTab({ name, processor }: { name: string; processor: ObjectJSON 
   const socket = live.data?.sockets?.find((one) => one.name === name);
   return (
     <LiveData live={live}>
-      {({ plugs = [] }) => socket && <><Triggers socket={socket} plugs={plugs} processor={processor} /><p><Link to={href("/schedules", { new: "yes" })}>Add a schedule</Link></p></>}
+      {({ plugs = [] }) => socket && <Triggers socket={socket} plugs={plugs} processor={processor} />}
     </LiveData>
   );
 }

@@ -75,7 +75,7 @@ const mail = (): Form => ({
   subject: { label: "Subject" },
   body: { label: "Message", control: longText },
   attachments: { label: "Attachments", rows: { noun: "attachment", files: true } },
-  html: { label: "Message format", fixed: true, control: textOrHTML },
+  html: { label: "Message format", hint: "In HTML, insert each value with html.escape(…).", fixed: true, control: textOrHTML },
   cc: recipients("Cc"),
   bcc: recipients("Bcc"),
   reply_to: { label: "Reply to", placeholder: "" },

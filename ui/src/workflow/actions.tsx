@@ -4,7 +4,9 @@ import type { CallInfo } from "../api/messages";
 import { refresh } from "../live/live";
 import { ended, isMember, retryVerb } from "../common/call";
 import { ErrorMessage } from "../common/components";
+import { href, Link } from "../router";
 import { RerunDialog } from "./dialogs";
+import { useSavedDefinition } from "./saved";
 import { confirmAction } from "../common/confirmation";
 
 /** isPaused reports whether a workflow's events show that it is paused. */
@@ -19,6 +21,7 @@ export function WorkflowActions({ call }: { call: CallInfo }) {
     setError(undefined);
     work.then(refresh, (e: unknown) => setError(toApiError(e)));
   };
+  const { saved } = useSavedDefinition(call.state === "failed" ? call : undefined);
   if (isMember(call)) return null; // a member is controlled through its parent workflow
   return (
     <>
@@ -30,6 +33,7 @@ export function WorkflowActions({ call }: { call: CallInfo }) {
             </button>
           )}
           <button onClick={() => setRerunFrom("root")}>{retryVerb(call)} from start…</button>
+          {saved && <Link className="button" to={href("/workflows/edit", { name: call.name, run: id, part: call.error?.path })}>Edit the failed step</Link>}
         </>
       ) : (
         <>
@@ -45,7 +49,7 @@ export function WorkflowActions({ call }: { call: CallInfo }) {
           <button onClick={() => confirmAction("Cancel this workflow?", "The workflow's unfinished steps will also be cancelled.", "Cancel workflow", () => act(callApi("Tasks/CancelCall", { id, reason: "in the web UI" })))}>Cancel</button>
         </>
       )}
-      {rerunFrom !== undefined && <RerunDialog verb={retryVerb(call)} id={id} from={rerunFrom} close={() => setRerunFrom(undefined)} />}
+      {rerunFrom !== undefined && <RerunDialog call={call} from={rerunFrom} close={() => setRerunFrom(undefined)} />}
       {error && <ErrorMessage error={error} />}
     </>
   );

@@ -1,6 +1,9 @@
 import { ApiError, callApi } from "../api/client";
-import type { Kind, Object as ObjectJSON } from "../api/messages";
+import type { CallInfo, Kind, Object as ObjectJSON } from "../api/messages";
+import { fromBase64 } from "../common/text";
 import { useLive } from "../live/live";
+import { useOnce } from "../live/query";
+import { draftTag } from "../workflow-editor/test-workflow";
 
 /** A saved workflow is the only function of a processor without code. The processor, its socket and its queue have the workflow's name. */
 const savedFunction = "workflow";
@@ -12,6 +15,21 @@ export const isSavedWorkflow = ({ processor }: ObjectJSON): boolean => !!process
 
 /** documentOf returns a saved workflow's definition as JSON. */
 export const documentOf = (object: ObjectJSON | undefined): string | undefined => (object && isSavedWorkflow(object) ? object.processor?.overrides?.[0]?.code : undefined);
+
+/** useSavedWorkflow returns the definition of the saved workflow with a name, if there is one. */
+export function useSavedWorkflow(name: string | undefined): { saved: string | undefined; ready: boolean } {
+  const valid = !!name && !/[\s,]/.test(name); // the title of an unnamed workflow lists its steps
+  const { data, error } = useOnce("Objects/List", valid ? { kind: "KIND_PROCESSOR", filter: `name=${name}` } : undefined);
+  return { saved: documentOf(data?.objects?.find((one) => one.name === name)), ready: !valid || !!data || !!error };
+}
+
+/** useSavedDefinition returns the saved workflow that started a run, and whether it has changed since. */
+export function useSavedDefinition(call: CallInfo | undefined) {
+  const sentAsTree = !call?.flowparent && !call?.parent;
+  const { saved, ready } = useSavedWorkflow(sentAsTree || call?.tags?.includes(draftTag) ? undefined : call?.name);
+  const ran = call?.arguments?.positional?.[0];
+  return { saved, ready, changed: !!saved && !!ran && saved !== fromBase64(ran) };
+}
 
 /** ignoring returns a handler that accepts errors with the given codes. */
 export const ignoring = (...codes: string[]) => (error: unknown): undefined => {

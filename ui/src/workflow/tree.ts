@@ -17,6 +17,8 @@ export interface Part {
   heading?: string | undefined;
   /** For an event, the JSON Schema of the answer. */
   form?: unknown;
+  /** For an event, whether the next part receives the answer. */
+  usesAnswer?: boolean;
   parts: Part[];
 }
 
@@ -53,7 +55,7 @@ function read(json: unknown, path: string, role: string): Part {
   const own = kind === "pipeline" || kind === "parallel" || kind === "funnel" || kind === "switch" ? "" : each;
   const heading = (form.title as string | undefined) || undefined;
   const computed = kind === "value" || kind === "filter" || kind === "template";
-  return { path, kind, title: heading ?? [form.name, !(computed && form.name) && own].filter(Boolean).join(": "), heading, form: form.form, target: own, role, parts };
+  return { path, kind, title: heading ?? [form.name, !(computed && form.name) && own].filter(Boolean).join(": "), heading, form: form.form, usesAnswer: form.gives === "answer" || form.gives === "both", target: own, role, parts };
 }
 
 /** stepsOf returns the calls of a run that are steps of a workflow, including the steps of its members. */
