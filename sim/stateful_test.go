@@ -47,7 +47,7 @@ func TestStatefulCallsKeepTheirGuarantees(t *testing.T) {
 		}
 	}
 	t.Logf("%d episodes: %v", episodes, counts)
-	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "method ahead", "home", "TURN_CANCELLED"} {
+	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "method ahead", "home", "read of an earlier version", "notification ahead", "TURN_CANCELLED"} {
 		if counts[what] == 0 {
 			t.Errorf("no episode had a %s", what)
 		}
@@ -390,8 +390,15 @@ func (w *statefulWalk) work(p *walkSide, slot *walkSlot) {
 
 // attempt returns the commands that a slot proposes for an attempt.
 func (w *statefulWalk) attempt(p *walkSide, slot *walkSlot, s *messages.Start) (commands []proto.Message) {
+	slot.runner.ReadMap = func(tag string, r *messages.MapRange) (*messages.MapPage, error) {
+		page, err := partition.ReadMap(p.state, &messages.MapQuery{Call: s.Call, Session: s.Session, Tag: tag, Range: r})
+		latest, _ := partition.ReadMap(p.state, &messages.MapQuery{Processor: p.processor, Class: standin.Class, ActorId: s.ActorId, Range: r})
+		w.count("read of an earlier version", err == nil && !proto.Equal(page, latest))
+		return page, err
+	}
 	a := slot.runner.Run(s)
-	if a.Miss > 0 && s.After != "" {
+	w.count("notification ahead", s.After != "" && s.ActorId == standin.Notifying)
+	if a.Miss > 0 && s.After != "" || a.End.GetFailure().GetType() == standin.Unreadable {
 		a = standin.Attempt{End: &messages.Complete{Outcome: messages.Outcome_RELEASED}}
 	}
 	for a.Miss > 0 {

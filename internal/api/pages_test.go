@@ -28,7 +28,7 @@ func TestPagesOfChosenSitesCallFunctions(t *testing.T) {
 	}{
 		{"OPTIONS", "/shop/emit_one", shop, "", 204}, {"POST", "/shop/emit_one", shop, "", 200}, {"GET", "/shop", shop, "", 200},
 		{"POST", "/shop/emit_one", other, "", 403}, {"POST", "/shop/emit_one", shop, "evil.example", 403}, {"POST", "/shop/emit_one", "null", "", 403},
-		{"POST", "/flow.v1.Tasks/Run", shop, "", 403}, {"GET", "/healthz", shop, "", 403},
+		{"POST", "/flow.v1.Tasks/Run", shop, "", 403}, {"GET", "/healthz", shop, "", 403}, {"GET", "/flow.v1/watch/proc1.Cart/ada", shop, "", 403},
 	} {
 		r, err := http.NewRequestWithContext(s.Within(), test.method, s.URL+test.path, strings.NewReader("1"))
 		if err != nil {

@@ -16,6 +16,7 @@ from string import Template
 from typing import Any, Callable, NamedTuple
 
 from elasticcode import RemoteError, Result, Socket, testing
+from elasticcode._transport import _client
 from elasticcode._values._time import milliseconds
 
 HERE = Path(__file__).resolve().parent
@@ -158,6 +159,14 @@ class Run:
     def do_effects(self, action: Action) -> None:
         until(lambda: self.log.read_text().count("\n") >= len(action["effects"]) or all(call.done() for call in self.calls.values()))
         expect(self.log.read_text().splitlines(), action["effects"])
+
+    def do_entries(self, action: Action) -> None:
+        shown = self.project.read("actor", "show", f"{self.project.language}.{action['of']}", action["actor"], "--map", action["map"])
+        expect([[entry["key"], entry["value"]] for entry in shown["entries"]], action["entries"])
+
+    def do_notifications(self, action: Action) -> None:
+        page = _client.current().ask("Actors/Watch", {"class": f"{self.project.language}.{action['of']}", "actorId": action["actor"], "offset": "0", "timeout": 1})
+        expect([json.loads(each["value"]) for each in page.get("notifications", ())], action["notifications"])
 
     def do_state(self, action: Action) -> None:
         expect(self.project.read("actor", "show", f"{self.project.language}.{action['of']}", action["actor"])["state"], action["state"])

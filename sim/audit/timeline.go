@@ -51,6 +51,7 @@ type Observation struct {
 type Final interface {
 	IsDeadLetter(id messages.CallID) bool
 	State(a Actor) string
+	Notifications(a Actor) []string
 	Items(id messages.CallID) []string
 }
 
@@ -66,7 +67,7 @@ type Problem struct {
 func Stateful(events []Event, seen map[messages.CallID]Observation, final Final) (problems []Problem, caused []messages.CallID) {
 	t := &timeline{final: final, sockets: map[string]*messages.ConfigureSocket{}, calls: map[messages.CallID]*tracked{},
 		children: map[messages.CallID][]*tracked{}}
-	checkers := []checker{newJournals(t), newActors(t, seen), newKeys(t), newItems(t), newEmitted(t)}
+	checkers := []checker{newJournals(t), newActors(t, seen), newActorWrites(t), newKeys(t), newItems(t), newEmitted(t)}
 	for _, t.Event = range events {
 		c := t.record()
 		for _, one := range checkers {

@@ -56,6 +56,7 @@ func (l load) stateful(ctx context.Context) {
 	if upgrading() && !l.createAfterUpgrade(ctx, c) {
 		return
 	}
+	defer startWatchers(ctx, c)()
 	var clients sync.WaitGroup
 	for i := range l.flow.Stateful {
 		clients.Go(func() { l.scenarios(ctx, i) })
@@ -114,6 +115,9 @@ func (l load) scenarios(ctx context.Context, caller int) {
 	rng := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
 	for n := 0; (l.calls == 0 || n < l.calls) && time.Now().Before(l.until); n++ {
 		actions := standin.Scenario(rng)
+		if upgrading() && slices.ContainsFunc(actions, standin.Action.Notifies) && !canNotify(ctx, c) {
+			continue
+		}
 		ids := make([]string, len(actions))
 		var readers sync.WaitGroup
 		for i, a := range actions {

@@ -44,7 +44,7 @@ func (r *Runner) chained(s *messages.Start, fails bool) *messages.Complete {
 
 // burst keeps an actor that runs ahead busy, and cancels some of its calls while others follow them.
 func (g *generator) burst() {
-	id := pick(g, keys...)
+	id := pick(g, keys[0], keys[1], Notifying, Notifying)
 	for range 4 + g.rng.IntN(6) {
 		g.add(1, Action{Verb: Submit, Target: "bank." + Transfer, Calls: []*messages.Arguments{arguments(g.transfer(id)...)}})
 	}

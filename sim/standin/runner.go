@@ -13,6 +13,8 @@ const evictOneIn = 8
 
 // Runner runs attempts as one worker process would. It caches suspended durable calls.
 type Runner struct {
+	ReadMap MapReader // of the next attempt
+
 	rng    *rand.Rand
 	cached map[messages.CallID]*instance
 	chains map[string]link // by actor
@@ -50,6 +52,10 @@ func (r *Runner) Run(s *messages.Start) (a Attempt) {
 	case f.Kind.Method():
 		if a.End = r.chained(s, fails); a.End == nil {
 			return Attempt{Miss: 1}
+		}
+		if failure := r.addWrites(s, a.End); failure != nil {
+			a.End.Outcome, a.End.Result, a.End.Failure = messages.Outcome_BAD_RESULT, nil, failure
+			return a
 		}
 	case f.Kind == messages.FunctionKind_FUNCTION_GENERATOR:
 		count := Argument[int](s.Arguments, 1)

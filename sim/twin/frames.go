@@ -32,6 +32,7 @@ type request struct {
 	arguments *messages.Arguments
 	context   []byte // JSON, or nil
 	appended  bool   // the frame is no call, and acknowledges an item
+	page      []byte // the frame is no call, and has this page of a map
 
 	begun    bool // the answer to the one before has said so
 	followed bool // the next one is there already
@@ -49,6 +50,9 @@ func readRequest(r io.Reader) (q request, err error) {
 	}
 	if len(body) > 0 && body[0] == frameAppended {
 		return request{appended: true}, nil
+	}
+	if len(body) > 9 && body[0] == frameMapPage {
+		return request{page: body[9:]}, nil
 	}
 	const head, targetHead = 1 + 8 + 36 + 36 + 4, 4 + 2 + 4*2
 	if len(body) < head+targetHead {

@@ -4,7 +4,9 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -151,6 +153,7 @@ func changesFrame(seq uint64, c *messages.Changes) []byte {
 		items = append(items, item)
 	}
 	all["items"] = items
+	all["maps"], all["notifications"] = writeMembers(c)
 	all["base"], all["load_time"] = c.Base, c.LoadTime
 	if len(c.State) > 0 {
 		all["state"] = json.RawMessage(c.State)
@@ -205,7 +208,14 @@ func (c *child) runStateful(q request) *messages.Complete {
 		return &messages.Complete{Outcome: messages.Outcome_EXCEPTION, Failure: failure}
 	}
 	s.Commit = c.commit
+	c.runner.ReadMap = func(tag string, r *messages.MapRange) (page *messages.MapPage, _ error) {
+		page, err = c.readMap(q.seq, tag, r)
+		return page, err
+	}
 	a := c.runner.Run(s)
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
 	if UsesBlobs() {
 		c.sendCopies(q, s.Kind, a)
 	}

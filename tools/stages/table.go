@@ -70,7 +70,7 @@ var stages = []stage{
 	{name: "agents", suite: check, about: "MCP and the adapters for AI agents", after: []string{"binaries", "python-env", "release-env"},
 		script: pytest + ` sdk/python/tests/agent_tests`},
 	{name: "example-tests", suite: check, about: "the tests of the example projects", after: []string{"binaries", "python-env"},
-		each:   `echo prices support`,
+		each:   `echo chat prices support`,
 		script: `export PATH=$ROOT/sdk/python/tests/quick_uv:$PATH TEST_UV=$ROOT/bin/env/python/bin/uv; ` + inExample + pytest + ` -p elasticcode._pytest`},
 	{name: "released", suite: check, about: "the last release's tests and manual, against this node", after: []string{"released-build"},
 		each: `bin/released ${SHORT:+-short}`, script: `bin/released "$1"`},
@@ -82,10 +82,10 @@ var stages = []stage{
 		script: `make -s -o python-env docs; ` + browserTest("site")},
 	{name: "lint-python", suite: check, about: "ruff and mypy", after: []string{"python-env"}, script: `
 		PATH=$ROOT/bin/env/python/bin:$PATH
-		ruff check -q sdk/python examples/{prices,shop,support}
-		ruff format -q --check sdk/python examples/{prices,shop,support}
+		ruff check -q sdk/python examples/{chat,prices,shop,support}
+		ruff format -q --check sdk/python examples/{chat,prices,shop,support}
 		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/site; mypy --no-site-packages)
-		for name in prices shop support; do
+		for name in chat prices shop support; do
 			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$ROOT/bin/mypy/$1" .)
 		done`},
 	{name: "lint-ui", suite: check, about: "the types of the web UI, the Node.js runtime and the npm package", after: []string{"npm"},

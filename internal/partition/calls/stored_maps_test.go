@@ -202,6 +202,15 @@ func TestRemovingAnActorFreesItsMapsAndNotificationsInSteps(t *testing.T) {
 	}
 }
 
+func TestActorWithMapsDoesNotRunAhead(t *testing.T) {
+	w := mapCart(t, func(c *messages.ConfigureSocket) { c.RunAhead = true })
+	first := startOnAda(w, "add")
+	w.Commit(first, putting())
+	if second := startOnAda(w, "add"); !first.RunAhead || second.RunAhead || len(w.Invoke("add", "ada", "third")) > 0 {
+		t.Errorf("the starts are %v and %v", first, second)
+	}
+}
+
 func TestMapsAreIgnoredBelowTheirFeatureLevel(t *testing.T) {
 	w, changes := cartWorld(t), putting("invalid", "1")
 	s := startOnAda(w, "add")

@@ -2,7 +2,7 @@
 import { appendFileSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename } from "node:path";
-import { Event, call, connect, continueAsNew, event, shield, sleep, step, thisCall } from "elasticcode";
+import { Event, StoredMap, call, connect, continueAsNew, event, shield, sleep, step, thisCall } from "elasticcode";
 
 const RELEASE = readFileSync(new URL("release.txt", import.meta.url), "utf8");
 const AMOUNT = new Event("amount", (value) => {
@@ -92,6 +92,32 @@ export async function mutate(values) {
 }
 
 // State
+
+/** @actor */
+export class Board {
+  scores = new StoredMap();
+  ranking = new StoredMap();
+
+  /** @task retries=0 @param {{player: string, score: number}} entry */
+  async record(entry) {
+    const { player, score } = entry;
+    if (await this.scores.has(player)) this.ranking.delete([await this.scores.get(player), player]);
+    this.scores.set(player, score);
+    this.ranking.set([score, player], true);
+    thisCall().notify(player);
+    if (score < 0) throw new Declined("declined");
+    return this.top();
+  }
+
+  /** @readonly */
+  async top() {
+    return (await this.ranking.range({ reverse: true, limit: 2 })).map(([key]) => key[1]);
+  }
+
+  clear() {
+    thisCall().deleteState();
+  }
+}
 
 /** @actor */
 export class Counter {

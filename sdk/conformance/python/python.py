@@ -8,7 +8,7 @@ from datetime import date
 from pathlib import Path
 from typing import Any
 
-from elasticcode import Event, RemoteError, Result, Socket, TimeLimit, actor, continue_as_new, durable, event, readonly, sleep, step, task, this_call
+from elasticcode import Event, RemoteError, Result, Socket, StoredMap, TimeLimit, actor, continue_as_new, durable, event, readonly, sleep, step, task, this_call
 
 RELEASE = Path(__file__).with_name("release.txt").read_text()
 AMOUNT = Event("amount", int, returns=int)
@@ -117,6 +117,30 @@ async def mutate(values: list[int]) -> Any:
 
 
 # State
+
+
+@actor
+class Board:
+    scores: StoredMap[str, int]
+    ranking: StoredMap[tuple[int, str], bool]
+
+    @task(retries=0)
+    def record(self, entry: dict[str, Any]) -> list[str]:
+        player, score = entry["player"], entry["score"]
+        if player in self.scores:
+            del self.ranking[self.scores[player], player]
+        self.scores[player], self.ranking[score, player] = score, True
+        this_call().notify(player)
+        if score < 0:
+            raise Declined()
+        return self.top()
+
+    @readonly
+    def top(self) -> list[str]:
+        return [player for (_, player), _ in self.ranking.range(reverse=True, limit=2)]
+
+    def clear(self) -> None:
+        this_call().delete_state()
 
 
 @actor

@@ -32,12 +32,12 @@ if TYPE_CHECKING:
     from ._results._events import Event as Event
     from ._results._items import Items
     from ._results._progress import Progress
-    from ._results._watch import Watch as Watch
-    from ._results._watch import watch as watch
     from ._stored_map import StoredMap as StoredMap
     from ._transport._client import Network, connect
     from ._transport._uploads import upload
     from ._values._files import Blob, Directory, File
+    from ._watch import Watch as Watch
+    from ._watch import watch as watch
     from .result import Result
     from .socket import Socket
     from .tree import Tree, event, expr, filter_items, funnel, parallel, pipeline, segment, sleep, switch, template, value
@@ -56,7 +56,7 @@ _LATER = {
         "_results._events": "Event",
         "_results._items": "Items",
         "_results._progress": "Progress",
-        "_results._watch": "Watch watch",
+        "_watch": "Watch watch",
         "_stored_map": "StoredMap",
         "_transport._client": "Network connect",
         "_transport._uploads": "upload",

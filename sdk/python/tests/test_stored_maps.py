@@ -186,6 +186,14 @@ class OnANode(InPython, Deployed):
         code = "from elasticcode import StoredMap, actor\n@actor\nclass Box:\n  %s\n  def add(self):\n    n = self.items['n'] = self.items.get('n', 0) + 1\n    return n\n"
         self.check_redeclaring("changing.py", code % "items: StoredMap[str, int]", code % "def __init__(self): self.items = {}")
 
+    def test_a_rollback_keeps_the_fields_that_it_does_not_know(self):
+        for extra, method, args in (("\n    note: str = 'new'", "put", (1,)), ("", "double", ())):
+            self.commit({"fields.py": self.source.read_text().replace("receipt: bytes", "receipt: bytes" + extra)})
+            self.flowcli("spawn", "-g", ".", "-m", "fields")
+            Socket("fields.Ledger." + method)(1, *args)
+        value = self.json("actor", "show", "fields.Ledger", "1", "--map", "orders")["entries"][0]["value"]
+        self.assertEqual((value["total"], value["note"]), ("2.20", "new"))
+
     def test_flowcli_shows_maps_and_notifications(self):
         actor = "map_actors.Shelf", self.id()
         self.shelf.write([["set", [1, "a"], {"n": 1}], ["notify", "one"], ["notify", [2]]])

@@ -18,6 +18,8 @@ import { useOnce } from "../live/query";
 import { href, Link, setQuery, useRoute } from "../router";
 import { RunDialog } from "../run/form";
 import { ActorCalls } from "./actor-calls";
+import { ActorMaps } from "./actor-maps";
+import { ActorNotifications } from "./actor-notifications";
 
 /** Actors lists the actor classes, the actors of the class in the URL, or one actor. */
 export function Actors() {
@@ -141,7 +143,7 @@ function Actor({ name, id }: { name: string; id: string }) {
   const { act, problem } = useAction();
   const access = { permission: "EDIT_PROCESSOR_CODE", on: processor };
   const remove = () =>
-    confirmAction(`Delete the state of ${id}?`, "The actor's next call starts with the state that its constructor sets.", "Delete state", () => act(callApi("Actors/Delete", { ...actor, expectTag: live.data?.tag ?? "" })));
+    confirmAction(`Delete the state of ${id}?`, "Its maps, notifications and reminders are deleted too. The actor's next call starts with the state that its constructor sets.", "Delete state", () => act(callApi("Actors/Delete", { ...actor, expectTag: live.data?.tag ?? "" })));
   return (
     <section>
       <header className="title">
@@ -176,6 +178,8 @@ function Actor({ name, id }: { name: string; id: string }) {
           </dl>
         )}
       </LiveData>
+      {live.data?.maps && <ActorMaps actor={actor} maps={live.data.maps} />}
+      {live.data?.tag && <ActorNotifications actor={actor} />}
       <ActorCalls sockets={classes && methods.map((method) => method.name ?? "")} actor={id} />
       {calling && <RunDialog verb="Run" socket={calling} data={JSON.stringify([id])} close={() => setCalling(undefined)} />}
       {editing && (

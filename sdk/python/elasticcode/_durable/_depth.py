@@ -14,7 +14,7 @@ _SQUARE = bytes.maketrans(b"{}", b"[]")
 _OTHERS = bytes(set(range(256)) - set(b'[]{}"'))
 
 
-def check_depth(data: bytes, load: Callable[[], object]) -> None:
+def check_depth(data: bytes, load: Callable[[], object], what: str = "state") -> None:
     """Calls load if a state's JSON is deep, and raises Rejected if the stack overflows."""
     if len(data) <= 2 * _SAFE_DEPTH:
         return
@@ -30,4 +30,4 @@ def check_depth(data: bytes, load: Callable[[], object]) -> None:
     try:
         below(_MARGIN)
     except RecursionError:
-        raise Rejected("state is nested too deeply to be loaded again; store a chain of objects as a list") from None
+        raise Rejected(f"{what} is nested too deeply to be loaded again; store a chain of objects as a list") from None

@@ -10,13 +10,15 @@ import typing
 from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple
 
+from .. import _worker
 from .._values._annotations import Scope
 from .._values._declarations import check_declared
 from .._values._rejection import Rejected
 from .._values._tags import PREFIX
 from .._values._types import ANY, Misfit, Reading, Type
+from .._values._unknown_fields import UnknownFields
 from .._values._writer import SCALARS
-from . import _scope
+from ._depth import check_depth
 from ._entries import MAX_PAGE, MAX_VALUE, Order, check_totals, encode, key_of, key_size, order_of
 
 if typing.TYPE_CHECKING:
@@ -54,12 +56,21 @@ def declare(cls: type) -> dict[str, Declared]:
 
 def _property(handle: Any, name: str, place: str) -> property:
     def assign(_: object, value: object) -> None:
-        running = _scope.current.get()
+        running = _worker.scope.get()
         if not (type(value) is type(handle) and running is not None and running.constructing):
             raise Rejected(f"{place} is a StoredMap, so it cannot be replaced; set or delete its entries instead")
 
     handle._name = name
     return property(lambda _: handle, assign)
+
+
+def _decode(text: str) -> Any:
+    if PREFIX not in text:
+        return json.loads(text)
+    from .._values._codec import revive  # slow to import
+    from .._values._files import Source
+
+    return revive(json.loads(text), Source(), "Blob")
 
 
 class OpenMap:
@@ -70,6 +81,7 @@ class OpenMap:
         self._values: dict[Order, Any] = {}  # _ABSENT if the key has no entry
         self._fetched: dict[Order, bytes] = {}  # the original JSON of the values that can change in place
         self._written: set[Order] = set()
+        self._unknown: dict[Order, UnknownFields] = {}  # of the fetched values that have undeclared fields
 
     def get(self, key: Any, default: Any) -> Any:
         order = order_of(key)
@@ -117,14 +129,9 @@ class OpenMap:
                 yield tuple(key) if type(key) is list else key, value
 
     def _page(self, query: dict[str, Any]) -> tuple[list[tuple[Order, Any]], bool]:
-        page = json.loads(text := self._read({"map": self._declared.name, **query}))
+        page = _decode(self._read({"map": self._declared.name, **query}))
         if "error" in page:
             raise Rejected(page["error"])
-        if PREFIX in text:
-            from .._values._codec import revive  # slow to import
-            from .._values._files import Source
-
-            revive(page, Source(), "Blob")
         return [(order_of(key), value) for key, value in page.get("entries", ())], page["more"]
 
     def _load(self, order: Order, stored: Any) -> Any:
@@ -132,7 +139,12 @@ class OpenMap:
         if type(value) in SCALARS:
             return value
         self._fetched[order] = encode(value, self._declared.place)
+        if (unknown := UnknownFields(("",), {"": stored}, {"": value})).found:
+            self._unknown[order] = unknown
         return self._values.setdefault(order, value)
+
+    def _reload(self, order: Order, data: bytes) -> Any:
+        return self._typed(self._declared.value, _decode(data.decode()), order, "value")
 
     def _typed(self, declared: Type, stored: Any, order: Order, what: str) -> Any:
         try:
@@ -153,6 +165,9 @@ class OpenMap:
                 yield f"[{key}]", key_size(order)
                 continue
             check_declared(self._declared.value, value, place := self._place(order))
-            if len(data := encode(value, place)) > MAX_VALUE:
+            unknown = self._unknown.get(order)
+            data = encode(value, place) if unknown is None else unknown.encode(lambda state, what: encode(state[""], what), {"": value}, place)
+            if len(data) > MAX_VALUE:
                 raise Rejected(f"{place} is too large: {len(data)} bytes of JSON (limit {MAX_VALUE})")
+            check_depth(data, functools.partial(self._reload, order, data), place)
             yield f"[{key},{data.decode()}]", key_size(order) + len(data)

@@ -8,11 +8,11 @@ from collections import deque
 from concurrent.futures import Future
 from typing import Any
 
-from .. import _worker
-from .._durable import _scope
-from .._transport import _client, _encoding
-from ..actors import Actor
-from ..errors import Refused
+from . import _worker
+from ._durable import _scope
+from ._transport import _client, _encoding
+from .actors import Actor
+from .errors import Refused
 
 
 def watch(actor: Actor[Any], offset: str | int | None = None) -> Watch:

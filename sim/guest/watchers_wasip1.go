@@ -1,0 +1,56 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/standin"
+	"github.com/elasticcode/flow/sim/twin"
+)
+
+// canNotify reports whether the network has been upgraded. The workers of an earlier release would
+// commit an account's versions without their notifications.
+func canNotify(ctx context.Context, c *client.Client) bool {
+	ctx, cancel := context.WithTimeout(ctx, steerTimeout)
+	defer cancel()
+	network, err := c.Network(ctx)
+	return err == nil && network.GetFeatureLevel() >= messages.LevelStoredMaps
+}
+
+// watchAccount notes an account's notifications until the context ends. It resumes after an error.
+func watchAccount(ctx context.Context, account *client.Actor) {
+	for offset, position := "0", 1; ctx.Err() == nil; {
+		w, err := account.Watch(ctx, offset)
+		for err == nil {
+			var value json.RawMessage
+			if value, err = w.Next(ctx); err == nil {
+				twin.Note(fmt.Sprintf("notified %s/%s %d %s", account.Class, account.ID, position, value))
+				offset, position = w.Offset, position+1
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(resumeEvery):
+		}
+	}
+}
+
+// startWatchers watches the accounts that notify, until stop is called.
+func startWatchers(ctx context.Context, c *client.Client) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watchers sync.WaitGroup
+	for _, processor := range standin.Processors {
+		for _, id := range []string{standin.Notifying, standin.WithMap} {
+			watchers.Go(func() { watchAccount(ctx, c.Actor(processor+"."+standin.Class, id)) })
+		}
+	}
+	return func() {
+		cancel()
+		watchers.Wait()
+	}
+}
