@@ -117,8 +117,13 @@ func (s *slot) tendHome(c actor.Context) {
 	}
 }
 
-// staysHome reports whether a call keeps waiting behind a slow one. It never waits behind a call that
-// may itself be waiting for it.
-func (s *slot) staysHome(l *lease) bool {
-	return !l.leaves.IsZero() && s.granted > 0 && !s.stopping && s.mayRun() && !s.cpu.isLent() && time.Now().Before(l.leaves)
+// keepsWaiting reports whether a call stays behind a slow one.
+func (s *slot) keepsWaiting(l *lease) bool {
+	if s.granted == 0 || s.stopping || !s.mayRun() {
+		return false
+	}
+	if l.start.After != "" { // no other slot could start it before its predecessors
+		return s.queue[0].start.RunAhead && sameActor(s.queue[0].start, l.start)
+	}
+	return !s.cpu.isLent() && time.Now().Before(l.leaves) // a call that lends its CPU may be waiting for this one
 }

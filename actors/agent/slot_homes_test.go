@@ -22,11 +22,15 @@ func inClassWorld(t *testing.T, slots int32, loadTime int64, test func(*testing.
 		if k.Function, k.Kind = "Model."+name, messages.FunctionKind_FUNCTION_METHOD; name == "1ms" {
 			k.Kind = messages.FunctionKind_FUNCTION_READONLY_METHOD
 		}
+		k.RunAhead = true
 		real.apply(k)
 	}
 	inWorldOf(t, real, 1, 2, func(t *testing.T, w *world) {
 		w.workers[lead1].finish = func(work Work, d *Done) {
 			d.Result, d.Changes = fmt.Appendf(nil, "%q", work.StateTag), &messages.Changes{LoadTime: loadTime}
+			if work.After != "" {
+				d.Changes.Base = &work.After // every method writes
+			}
 			if work.Kind == messages.FunctionKind_FUNCTION_METHOD {
 				d.Changes.State = []byte("{}")
 			}
@@ -93,6 +97,23 @@ func TestShortMethodsShareLogEntries(t *testing.T) {
 		}
 		if alone := w.send(t, "100us", "ada")(); alone.Finished-alone.Received >= maxHold.Microseconds() {
 			t.Errorf("a single call took %d µs", alone.Finished-alone.Received)
+		}
+	})
+}
+
+func TestChainSurvivesASlowMethod(t *testing.T) {
+	inClassWorld(t, 1, 0, func(t *testing.T, w *classWorld) {
+		w.send(t, "100us", "ada")() // opens the window
+		var ends []func() *messages.Call
+		for _, method := range []string{"100ms", "100us", "100us"} {
+			time.Sleep(2 * time.Millisecond)
+			ends = append(ends, w.send(t, method, "ada"))
+		}
+		slow := ends[0]()
+		for _, end := range ends[1:] {
+			if call := end(); call.Attempt != 1 || call.Events[1].Time >= slow.Finished {
+				t.Errorf("the call did not run ahead exactly once: %v", call)
+			}
 		}
 	})
 }

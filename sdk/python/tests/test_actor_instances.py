@@ -86,6 +86,12 @@ class Declared(unittest.TestCase):
         ada.call(lambda cart: cart._add("tea"))
         self.assertEqual(ada.call(lambda cart: cart._add("jam")), {"basket": {"items": ["tea", "jam"]}})
 
+    def test_an_aliased_object_keeps_its_undeclared_fields(self) -> None:
+        ada = Loaded(Cart)
+        ada.state = b'{"basket":{"items":[],"newer":1}}'
+        ada.call(lambda cart: setattr(cart, "_items", cart.basket.items))
+        self.assertEqual(ada.call(lambda cart: cart._items.append("tea")), {"basket": {"items": ["tea"], "newer": 1}})
+
     def test_a_state_is_refused_before_it_is_too_deep_to_load(self) -> None:
         def deepen(board: Any) -> None:
             for _ in range(50):
