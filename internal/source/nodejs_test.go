@@ -22,6 +22,7 @@ func TestNodeJSReaderFindsKindsAndSettings(t *testing.T) {
 			`Cart.ping(actor_id) method "" expire=90d; Cart.add(actor_id,sku,=n?) method "" expire=90d retries=2; ` +
 				`Cart.count(actor_id) readonly_method "" expire=90d; Cart.pay(actor_id) durable_method "" expire=90d`},
 		{"/** @actor */\nmodule.exports = class Cart { add() {} }", `Cart.add(actor_id) method ""`},
+		{"/** @actor retries=1 run_ahead expire=1d */ export class A { f() {} }", `A.f(actor_id) method "" retries=1 run_ahead=true expire=1d`},
 		{"\n/** @durable */ export function f() {}", "line 2: f is durable, so it must be async"},
 		{"/** @durable */ export async function* f() {}", "line 1: f is durable, so it cannot be a generator"},
 		{"export function pay() {}\n/** @durable */ export async function f() {\nawait pay() }", "line 3: f is durable, and calls pay directly"},

@@ -13,7 +13,7 @@ import (
 
 const pythonInstances = `
 import time
-from elasticcode import actor, connect
+from elasticcode import actor, connect, this_call
 
 @actor
 class Board:
@@ -34,6 +34,14 @@ class Board:
     def hold(self):
         self._model, self._cycle = b"x" * (16 << 20), self
         return int(open("/proc/self/statm").read().split()[1]) >> 8
+    def announce(self):
+        self.rows[0]["n"] += 1
+        this_call().notify(self.rows[0]["n"])
+    def fail(self):
+        self.announce()
+        raise ValueError
+    def delete(self):
+        this_call().delete_state()
     def ask(self, address):
         try:
             connect(address).ask("Objects/List", {})
@@ -56,6 +64,9 @@ exports.Board = class Board {
   early() { this._early.push(1) }
   deep() { for (let i = 0; i < 250; i++) this.rows = [this.rows] }
   hold() { this._model = Buffer.alloc(16 << 20, 1); return process.memoryUsage.rss() >> 20 }
+  announce() { elasticcode.thisCall().notify(++this.rows[0].n) }
+  fail() { this.announce(); throw new Error("no") }
+  delete() { elasticcode.thisCall().deleteState() }
   async ask(address) { await elasticcode.connect(address).call("0193a1b2-c3d4-7001-8f00-0123456789ab").cancel().catch(() => {}) }
 }
 exports.Slow = class Slow {
@@ -152,6 +163,29 @@ func TestIdleInstancesFitTheMemoryLimit(t *testing.T) {
 			if used, err := strconv.Atoi(string(d.Result)); err != nil || used > limit {
 				t.Fatalf("actor %d: %s", i, nodeSummary(d))
 			}
+		}
+	})
+}
+
+func TestChainContinuesFromTheLastSuccessfulMethod(t *testing.T) {
+	withActors(t, func(t *testing.T, s *actorSubject) {
+		var last string
+		var notified []string
+		follows := func(w *Work) {
+			w.RunAhead, w.After, w.State, w.StateTag = true, last, nil, ""
+			last = messages.StateTag(w.Call, w.Attempt)
+		}
+		s.invoke("Board.fail", follows)
+		for _, method := range []string{"announce", "fail", "calls", "announce", "delete"} {
+			base := s.tag
+			d := s.invoke("Board."+method, follows)
+			if d.Changes == nil || d.Changes.Base == nil || *d.Changes.Base != base {
+				t.Fatalf("%s reports %v, want the base %q", method, d.Changes, base)
+			}
+			notified = append(notified, d.Changes.Notifications...)
+		}
+		if d := s.invoke("Board.calls", follows); d.Miss != 1 || fmt.Sprint(notified) != "[1 2]" {
+			t.Errorf("the notifications are %v; after the deletion: %s", notified, nodeSummary(d))
 		}
 	})
 }

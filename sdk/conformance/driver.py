@@ -128,6 +128,9 @@ class Run:
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
 
+    def do_update(self, action: Action) -> None:
+        self.project.node.flowcli("update", "socket", f"{self.project.language}.{action['update']}", action["with"])
+
     def do_redeploy(self, action: Action) -> None:
         self.project.deploy(action["redeploy"])
 
