@@ -17,7 +17,7 @@ ORDER = """
     actors _stored_map _watch network _objects decorators _testing testing _pytest __init__ _celery _celery_app celery
     _agents _pydantic_ai pydantic_ai _openai_agents openai_agents
 """.split()
-NEED_OTHER_PACKAGES = ("_pytest", "_celery", "_celery_app", "celery", "_pydantic_ai", "pydantic_ai", "_openai_agents", "openai_agents")
+NEED_OTHER_PACKAGES = ("_pytest", "_celery", "_celery_app", "celery", "_agents", "_pydantic_ai", "pydantic_ai", "_openai_agents", "openai_agents")
 
 
 def relative_imports(node, package):
