@@ -224,7 +224,7 @@ async def discount():
 func TestRollbackFreesTheSlotsOfAHangingCommit(t *testing.T) {
 	l := newLab(t, 1, "--cpus", "2")
 	l.Commit(l.Repository, "shop.py", shopCode(1, "pass", ""))
-	l.CLI("spawn", "-g", l.Repository, "-m", "shop")
+	l.CLI("spawn", "-g", l.Repository, "-m", "shop", "-w", "1")
 	l.Commit(l.Repository, "shop.py", shopCode(2, "__import__('threading').Event().wait()", ""))
 	l.CLI("spawn", "-n", "shop")
 	hanging := l.Submit("shop.price", "")

@@ -20,7 +20,7 @@ test("a second schedule keeps the first, and both are listed with their input", 
   const input = page.getByLabel("Input, as JSON or text");
   for (const [cron, typed] of [["0 6 29 2 *", undefined], ["0 7 29 2 *", "plain text"]] as const) {
     await click(page, "Add a schedule…");
-    assert.equal(await input.inputValue(), '{"region":"eu"}');
+    assert.deepEqual(JSON.parse(await input.inputValue()), { region: "eu" });
     if (typed) await input.fill(typed);
     await page.getByLabel("Cron expression").fill(cron);
     await click(page, "Schedule");
