@@ -20,7 +20,8 @@ TABLE_ROW = re.compile(r"^ *\|.*", re.MULTILINE)
 UNMARKED_SESSION = re.compile(r"```(?=\n *\$ )")
 # Search ranks a guide above a reference page with the same words.
 BOOSTS = {"guides": 2.0, "operations": 2.0, "reference": 0.5, "internals": 0.3, "decisions": 0.1, "source": 0.1}
-BOOSTS["operations/security.md"] = 1.0  # it has a section on most subjects
+# These pages have sections on many subjects.
+BOOSTS.update({f"operations/{page}.md": 1.0 for page in ("security", "permissions", "threat-model")})
 
 
 def on_config(config: Any) -> None:
