@@ -110,7 +110,41 @@ func (f function) toolSchema() object {
 	if names, ok := schema["required"].([]any); ok {
 		schema["required"] = slices.DeleteFunc(names, func(name any) bool { return properties[fmt.Sprint(name)] == nil })
 	}
+	walkSchema(schema, addItemsKeyword)
 	return schema
+}
+
+// addItemsKeyword completes the schema of a tuple or an untyped array, for model providers that
+// require the keyword "items".
+func addItemsKeyword(schema object) {
+	if schema["type"] != "array" || schema["items"] != nil {
+		return
+	}
+	schema["items"] = object{}
+	if members, ok := schema["prefixItems"]; ok {
+		schema["items"] = object{"anyOf": members}
+	}
+}
+
+// walkSchema visits the schemas inside a schema, and then the schema itself.
+func walkSchema(value any, visit func(object)) {
+	schema, ok := value.(object)
+	if !ok {
+		return
+	}
+	inner := []any{schema["items"], schema["additionalProperties"]}
+	for _, keyword := range []string{"properties", "$defs", "anyOf", "oneOf", "allOf", "prefixItems"} {
+		switch members := schema[keyword].(type) {
+		case object:
+			inner = slices.AppendSeq(inner, maps.Values(members))
+		case []any:
+			inner = append(inner, members...)
+		}
+	}
+	for _, member := range inner {
+		walkSchema(member, visit)
+	}
+	visit(schema)
 }
 
 // takesOnlyFiles reports whether a parameter accepts no value that a model could write, except null.

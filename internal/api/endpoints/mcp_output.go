@@ -20,7 +20,6 @@ func (f function) outputSchema() any {
 	}
 	declared := object{"x-returns": object{}, "x-yields": object{}}
 	_ = json.Unmarshal([]byte(f.inputSchema), &declared) // without a schema, any value is allowed
-	removeFormats(declared)
 	text := func(description string) object { return object{"type": "string", "description": description} }
 	properties := object{
 		"result":    declared["x-returns"],
@@ -37,25 +36,9 @@ func (f function) outputSchema() any {
 	if definitions, ok := declared["$defs"]; ok {
 		schema["$defs"] = definitions
 	}
+	// Some clients enforce formats, and would reject a datetime without a time zone.
+	walkSchema(schema, func(s object) { delete(s, "format") })
 	return schema
-}
-
-// removeFormats deletes the keyword "format". Some clients enforce it, and would reject a datetime
-// without a time zone.
-func removeFormats(schema any) {
-	switch schema := schema.(type) {
-	case object:
-		if _, ok := schema["format"].(string); ok {
-			delete(schema, "format")
-		}
-		for _, member := range schema {
-			removeFormats(member)
-		}
-	case []any:
-		for _, member := range schema {
-			removeFormats(member)
-		}
-	}
 }
 
 // conforming replaces structured content that is missing or violates the schema, as NaN does. The

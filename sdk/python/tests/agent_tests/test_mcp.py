@@ -67,7 +67,7 @@ class Quote(BaseModel):
     cents: int = Field(description="with tax", le=900)
     until: datetime
 
-def quote(count: Annotated[int, Field(description="in boxes", le=9)]) -> Quote:
+def quote(count: Annotated[int, Field(description="in boxes", le=9)], size: tuple[int, str] = (1, "kg")) -> Quote:
     return Quote(cents=100 * count, until=datetime(2020, 1, 2))
 
 def number(text: str) -> float:
@@ -242,6 +242,7 @@ async def test_schemas_have_descriptions_and_bounds(nodes):
     async with connect(nodes, edition="3") as client:
         quote = next(tool for tool in (await client.list_tools()).tools if tool.name == "quote")
         assert quote.input_schema["properties"]["count"] == {"type": "integer", "description": "in boxes", "maximum": 9}
+        assert quote.input_schema["properties"]["size"]["items"] == {"anyOf": [{"type": "integer"}, {"type": "string"}]}
         assert quote.output_schema["$defs"]["Quote"]["properties"] == {"cents": {"type": "integer", "description": "with tax", "maximum": 900}, "until": {"type": "string"}}
         refused = await call(client, "quote", {"count": 10})
         assert refused.is_error and "count" in refused.content[0].text
