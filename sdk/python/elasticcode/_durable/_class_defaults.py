@@ -33,7 +33,7 @@ class ClassDefaults:
             return False
         from copy import deepcopy  # slow to import
 
-        from .._values._annotations import annotations_of
+        from .._values._introspection import annotations_of
 
         try:
             if self._cls.__dictoffset__ and not any("ClassVar" in str(annotations_of(base).get(name)) for base in self._cls.__mro__):

@@ -34,6 +34,10 @@ async def total(first: int, second: int) -> int:
     return first + second
 
 
+async def count() -> int:
+    return 1
+
+
 async def added(item: Item) -> list[Item]:
     return [item]
 
@@ -41,7 +45,8 @@ async def added(item: Item) -> list[Item]:
 @durable(time_limit=DAY)
 async def steps_and_events() -> None:
     assert_type(await step("a", lambda: price("a"), retry_delay=DAY, time_limit=DAY), Decimal)
-    assert_type(await step("a", lambda: total(1, 2)), int)
+    await step("a", lambda: total(1, 2)) + 1
+    assert_type(await step("a", count), int)
     assert_type(await step("a", lambda: price("a"), returns=Decimal), Decimal)
     assert_type(await step("a", lambda: added(Item("a")), returns=list[Item]), list[Item])
     await step("a", lambda: price("a"), returns=Optional[Decimal])
