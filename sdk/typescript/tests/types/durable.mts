@@ -12,6 +12,8 @@ step("mail", async () => {}) satisfies Promise<void>;
 (await step("find", () => ["a"].at(1))) satisfies string | null;
 (await step("due", async () => now(), { returns: (text) => new Date(text), retries: 1 })) satisfies Date;
 (await step("find", () => ["a"].at(1), { returns: (found) => found ?? undefined })) satisfies string | undefined;
+export const retrying = <T,>(code: () => Promise<T>): Promise<T> => step("generic", code, { retries: 3 });
+(await step("due", async () => [now()])) satisfies string[];
 // @ts-expect-error: a date arrives as a string
 (await step("due", () => ({ due: now() }))).due < now();
 // @ts-expect-error: a set arrives as an array
