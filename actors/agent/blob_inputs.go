@@ -49,6 +49,9 @@ func blobsToFetch(env *messages.Environment, start *messages.Start, a *messages.
 	if start.Turn != nil {
 		return nil
 	}
+	if env.Language == messages.Builtin && catalog.Publishes(env.Module) {
+		return blobsToPublish(a)
+	}
 	if env.Language == messages.Builtin {
 		return filesToSend(env.Module, a.GetNamed())
 	}
@@ -88,6 +91,17 @@ func blobsToFetch(env *messages.Environment, start *messages.Start, a *messages.
 		}
 	}
 	return messages.Distinct(slices.Concat(refs, stateBlobsToFetch(env, start.State), messages.BlobsIn(start.Checkpoint)))
+}
+
+// blobsToPublish returns the blobs in a message for a broker, except those that are too large.
+func blobsToPublish(a *messages.Arguments) (refs []messages.Reference) {
+	for _, value := range a.GetPositional() {
+		refs = append(refs, messages.BlobsIn(value)...)
+	}
+	for _, n := range a.GetNamed() {
+		refs = append(refs, messages.BlobsIn(n.Value)...)
+	}
+	return slices.DeleteFunc(messages.Distinct(refs), func(r messages.Reference) bool { return r.Size > catalog.MaxContent })
 }
 
 // filesToSend returns the blobs that a connection attaches or uploads. It rejects a larger one unread.

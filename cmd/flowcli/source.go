@@ -14,8 +14,8 @@ import (
 var sourceFields = []field{
 	{path: "source.from", long: "from", required: true, only: onAdd, usage: "connection and its topic, queue or outbox table, as CONNECTION/NAME"},
 	{path: "source.to", long: "to", short: "t", required: true, only: onAdd, usage: "socket to call, or queue:NAME; for an outbox, the sockets that its rows may call, where * matches any text"},
-	{path: "source.format", long: "format", form: asChoice, choices: []string{messages.FormatJSON, messages.FormatText, messages.FormatMessage},
-		usage: "what the function receives: the body as json or text, or the whole message with its key and headers (default json)"},
+	{path: "source.format", long: "format", form: asChoice, choices: []string{messages.FormatJSON, messages.FormatText, messages.FormatMessage, messages.FormatFull},
+		usage: "what the function receives: the body as json or text, the message with its key and headers, or the full message with its properties and repeated headers (default json)"},
 	{path: "source.start", long: "start", usage: "where to start in a Kafka topic: earliest, latest, a time such as 2026-12-01T09:00:00Z, or group:NAME; an update moves the source there (default earliest)"},
 	{path: "source.paused", long: "pause", form: asSwitch, usage: "stop reading messages"},
 	{path: "source.description", long: "description", short: "d", usage: "free-form description"},

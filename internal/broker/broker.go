@@ -3,9 +3,11 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -19,8 +21,12 @@ type Clients interface {
 type Subscription struct {
 	Source   string // the source's name
 	Topic    string // a topic, queue or table
-	Start    string // as in messages.Source; applies only without a position
 	Position []byte // the last one that was stored, or nil
+
+	// These apply only without a position.
+	Start     string    // as in messages.Source
+	StartTime time.Time // when Start was set; zero if it is unknown
+	Previous  []byte    // the position before that, which still applies if Start is invalid
 }
 
 // Reader reads the messages of one topic. One goroutine uses it, and closes it after any error. The
@@ -56,17 +62,30 @@ type Batch struct {
 
 // Message is a message that was read.
 type Message struct {
-	ID        string // as the broker shows it; may be empty
-	Identity  string // equal in every delivery of this message, and of no other; empty if there is none
-	Key       []byte // nil if there is none
-	Headers   map[string]string
-	Time      time.Time // zero if it is unknown
-	Body      []byte
-	Tombstone bool   // the body is null, and not empty
-	Repeated  bool   // the broker may have delivered it before
-	Invalid   string // why it must become a dead letter
-	Row       *Row   // set for the row of an outbox, whose idempotency key is Key
-	Receipt   string // for Ack
+	ID         string // as the broker shows it; may be empty
+	Identity   string // equal in every delivery of this message, and of no other; empty if there is none
+	Key        []byte // nil if there is none
+	Headers    []Header
+	Properties map[string]any // of RabbitMQ, as strings and numbers
+	Time       time.Time      // zero if it is unknown
+	Body       []byte
+	Tombstone  bool   // the body is null, and not empty
+	Repeated   bool   // the broker may have delivered it before
+	Invalid    string // why it must become a dead letter
+	Row        *Row   // set for the row of an outbox, whose idempotency key is Key
+	Receipt    string // for Ack
+}
+
+// Header is a header of a message. Kafka allows repeated names and null values.
+type Header struct {
+	Name   string
+	Value  []byte // nil if it is null
+	Binary bool   // it is an SQS attribute of that type
+}
+
+// SortHeaders sorts headers by name, for brokers that do not order them.
+func SortHeaders(all []Header) {
+	slices.SortFunc(all, func(a, b Header) int { return cmp.Compare(a.Name, b.Name) })
 }
 
 // Row is a call in an outbox. Its values are JSON.
@@ -79,6 +98,10 @@ type Row struct {
 type Lag struct {
 	Total int64
 	Parts []PartLag
+	// Uncommitted counts further messages, which an open transaction makes unreadable.
+	Uncommitted int64
+	// Warning describes a problem that does not stop the reader, such as a truncated log.
+	Warning string
 }
 
 // PartLag is the lag of a Kafka partition, or of one socket's rows in an outbox.
@@ -98,9 +121,28 @@ type Publisher interface {
 // Outgoing is a message to publish.
 type Outgoing struct {
 	ID      string // equal in every attempt
-	Key     string
-	Headers map[string]string
+	Key     []byte // nil if there is none
+	Headers []Header
 	Body    []byte
+
+	Tombstone  bool       // for Kafka
+	Properties Properties // for RabbitMQ
+}
+
+// Properties are the AMQP properties that a publisher can set.
+type Properties struct {
+	MessageID       string `json:"message_id"`
+	ContentType     string `json:"content_type"`
+	ContentEncoding string `json:"content_encoding"`
+	CorrelationID   string `json:"correlation_id"`
+	ReplyTo         string `json:"reply_to"`
+	Expiration      string `json:"expiration"`
+	Type            string `json:"type"`
+	UserID          string `json:"user_id"`
+	AppID           string `json:"app_id"`
+	DeliveryMode    uint8  `json:"delivery_mode"`
+	Priority        uint8  `json:"priority"`
+	Timestamp       int64  `json:"timestamp"` // Unix seconds
 }
 
 // The kinds of errors that callers handle.

@@ -11,6 +11,9 @@ import (
 // DialTimeout limits how long opening a network connection may take.
 const DialTimeout = 30 * time.Second
 
+// HostTimeout replaces DialTimeout where another host can be tried.
+const HostTimeout = 6 * time.Second
+
 // Dialer returns the dialer of a connection. A restricted one checks each address after the name was
 // resolved, so a name that later resolves to another address gains nothing.
 func (s Settings) Dialer() *net.Dialer {

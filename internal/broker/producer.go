@@ -14,13 +14,14 @@ type Producer struct {
 }
 
 // Publish is like Publisher.Publish. It reconnects if the settings have changed, and once if a
-// connection from an earlier call fails, because the broker may have restarted since then.
+// connection from an earlier call fails, because the broker may have restarted since then, or the topic
+// may have been created again.
 func (p *Producer) Publish(ctx context.Context, s Settings, topic string, all []Outgoing) (confirmed int, err error) {
 	if p.publisher != nil && s.Equal(p.settings) {
 		if confirmed, err = p.publisher.Publish(ctx, topic, all); err == nil {
 			return confirmed, nil
 		}
-		if ctx.Err() != nil || errors.Is(err, ErrRejected) || errors.Is(err, ErrNoTopic) {
+		if ctx.Err() != nil || errors.Is(err, ErrRejected) {
 			p.Close()
 			return confirmed, err
 		}

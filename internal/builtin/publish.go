@@ -3,14 +3,12 @@ package builtin
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"time"
 
 	"github.com/elasticcode/flow/internal/broker"
 	"github.com/elasticcode/flow/internal/broker/clients"
 	"github.com/elasticcode/flow/internal/builtin/catalog"
-	"github.com/elasticcode/flow/messages"
 )
 
 // publishTimeout limits the wait for a broker's confirmation.
@@ -20,10 +18,11 @@ const publishTimeout = 30 * time.Second
 type brokerConnection struct {
 	settings broker.Settings
 	producer broker.Producer
+	blobs    string // as in settings
 }
 
 func openBroker(s settings) (map[string]function, error) {
-	b := &brokerConnection{s.connection(), broker.Producer{Clients: clients.All{}}}
+	b := &brokerConnection{s.connection(), broker.Producer{Clients: clients.All{}}, s.Blobs}
 	return map[string]function{"publish": b.publish, catalog.Check: s.checkWith(b.probe)}, clients.Check(context.Background(), b.settings)
 }
 
@@ -32,11 +31,7 @@ func (b *brokerConnection) probe(ctx context.Context) (string, error) {
 }
 
 func (b *brokerConnection) publish(ctx context.Context, c *call) (any, error) {
-	var args struct {
-		Value, Key json.RawMessage
-		Topic      string
-		Headers    map[string]json.RawMessage
-	}
+	var args publishArguments
 	if err := c.bind(b.settings.Type, &args); err != nil {
 		return nil, err
 	}
@@ -44,18 +39,13 @@ func (b *brokerConnection) publish(ctx context.Context, c *call) (any, error) {
 	if topic == "" {
 		return nil, invalidf("publish needs the argument topic, or the connection needs the variable TOPIC")
 	}
-	if messages.HasHandles(args.Value) {
-		return nil, invalidf("a stored blob cannot be published")
-	}
-	body, _ := plainText(args.Value)
-	m := broker.Outgoing{ID: c.id, Body: []byte(body), Headers: map[string]string{}}
-	m.Key, _ = plainText(args.Key)
-	for name, value := range args.Headers {
-		m.Headers[name], _ = plainText(value)
+	m, err := args.message(c.id, &contentReader{blobs: b.blobs})
+	if err != nil {
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, publishTimeout)
 	defer cancel()
-	_, err := b.producer.Publish(ctx, b.settings, topic, []broker.Outgoing{m})
+	_, err = b.producer.Publish(ctx, b.settings, topic, []broker.Outgoing{m})
 	switch {
 	case errors.Is(err, broker.ErrNoTopic):
 		return nil, &failure{kind: "NotFound", message: err.Error()}

@@ -47,7 +47,9 @@ type world struct {
 	partition *kv.Map
 	commands  []*messages.Ingest
 	large     []messages.Large
-	saturated map[string]bool // by socket ID; false means half saturated
+	saturated map[string]bool      // by socket ID; false means half saturated
+	backlogs  []*messages.Pressure // of the remote partition
+	ancestor  string               // the socket of every call in the home partition
 
 	unread       []broker.Message
 	acknowledged []broker.Message
@@ -166,9 +168,13 @@ func (w *world) deliver() {
 	w.do("deliver", func() { outbox.Drop(w.partition, remote, outbox.Last(w.partition, remote)) })
 }
 
-func (w *world) Pressure(_ context.Context, _ messages.GroupID, sockets []string) (all []*messages.Pressure, err error) {
+func (w *world) Pressure(_ context.Context, partition messages.GroupID, q *messages.PressureQuery) (all []*messages.Pressure, err error) {
+	if q.All || len(q.Calls) > 0 {
+		err = w.do("survey", func() { all = w.survey(partition, q) })
+		return all, err
+	}
 	err = w.do("pressure", func() {
-		for _, socket := range sockets {
+		for _, socket := range q.Sockets {
 			if saturated, ok := w.saturated[socket]; ok {
 				all = append(all, &messages.Pressure{Socket: socket, Saturated: saturated})
 			}

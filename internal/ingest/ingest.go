@@ -31,8 +31,8 @@ type Network interface {
 	// Store uploads large values to the partition, and then proposes a command. It returns a rejection
 	// as an error.
 	Store(ctx context.Context, large []messages.Large, c *messages.Ingest) error
-	// Pressure returns the result of sources.Pressure in any partition.
-	Pressure(ctx context.Context, partition messages.GroupID, sockets []string) ([]*messages.Pressure, error)
+	// Pressure returns the result of sources.QueryPressure in any partition.
+	Pressure(ctx context.Context, partition messages.GroupID, q *messages.PressureQuery) ([]*messages.Pressure, error)
 	// Connection returns the settings of a connection, with its secrets.
 	Connection(ctx context.Context, name string) (broker.Settings, error)
 	// Subscribe is as in broker.Clients.
@@ -56,6 +56,7 @@ type Runner struct {
 	network   Network
 	partition messages.GroupID
 	logger    *slog.Logger
+	children  *childPressure
 
 	mu      sync.Mutex
 	streams map[string]*stream // by the source's ID
@@ -63,12 +64,13 @@ type Runner struct {
 
 // NewRunner returns the runner of a partition. Call Run to start it.
 func NewRunner(network Network, partition messages.GroupID, logger *slog.Logger) *Runner {
-	return &Runner{network: network, partition: partition, logger: logger, streams: map[string]*stream{}}
+	return &Runner{network: network, partition: partition, logger: logger, children: newChildPressure(network), streams: map[string]*stream{}}
 }
 
 // Run reads messages until ctx is done, and returns after all streams have stopped.
 func (r *Runner) Run(ctx context.Context) {
 	var running sync.WaitGroup
+	running.Go(func() { r.children.run(ctx) })
 	for ctx.Err() == nil {
 		changed := r.network.Changed()
 		var all []*messages.Object

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 	"unicode/utf8"
 
 	"github.com/elasticcode/flow/internal/broker"
@@ -33,7 +32,7 @@ func (s *stream) item(m *broker.Message, positioned bool) *messages.IngestItem {
 	if err != nil {
 		item.Invalid, args = reason(m, err), letterArguments(to, m, value)
 	}
-	if err == nil && positioned && to.Socket != nil {
+	if err == nil && positioned && m.Identity == "" && to.Socket != nil {
 		// Until command.add creates the ID, it has only the partition.
 		first := messages.CallID{6: byte(to.partition >> 8), 7: byte(to.partition)}
 		item.Batch = &messages.EnqueueBatch{First: first[:], Socket: to.id, Owner: s.plan.owner, Arguments: []*messages.Arguments{args}}
@@ -44,8 +43,11 @@ func (s *stream) item(m *broker.Message, positioned bool) *messages.IngestItem {
 		identity = rand.Text()
 	}
 	id := messages.DeriveCallID(identity, s.id, 0, to.partition).Bytes()
+	if m.Identity != "" && len(m.Key) > 0 && s.plan.level >= messages.LevelBrokers && s.plan.usesKeys() {
+		item.Former, id = id, messages.DeriveCallID(identity, s.id+"/"+keyText(m.Key), 0, to.partition).Bytes()
+	}
 	if to.Socket == nil {
-		item.Publish = &messages.Publish{Id: id, Content: id, Queue: to.id, Owner: s.plan.owner, Arguments: args, RoutingKey: shorten(string(m.Key), 2*messages.MaxRoutingKey)}
+		item.Publish = &messages.Publish{Id: id, Content: id, Queue: to.id, Owner: s.plan.owner, Arguments: args, RoutingKey: shorten(keyText(m.Key), 2*messages.MaxRoutingKey)}
 	} else {
 		item.Call = &messages.Enqueue{Id: id, Content: id, Socket: to.id, Owner: s.plan.owner, Arguments: args}
 	}
@@ -61,6 +63,8 @@ func (s *stream) value(m *broker.Message) (value []byte, err error) {
 		return nil, fmt.Errorf("the body is too large: %d bytes (limit %d)", len(m.Body), messages.MaxValue)
 	case s.plan.Format == messages.FormatMessage:
 		value = envelope(m)
+	case s.plan.Format == messages.FormatFull:
+		value = fullEnvelope(m)
 	case m.Tombstone:
 		value = []byte("null")
 	case s.plan.Format == messages.FormatText && !utf8.Valid(m.Body):
@@ -91,17 +95,14 @@ func (s *stream) validate(text []byte) ([]byte, error) {
 // check returns the arguments for a destination, or the reason why it cannot take the value.
 func (s *stream) check(to *destination, m *broker.Message, value []byte) (*messages.Arguments, error) {
 	if to.Socket == nil {
-		if !utf8.Valid(m.Key) {
-			return nil, errors.New("the key is not valid UTF-8")
-		}
 		return messages.Only(value), nil
 	}
 	request := &messages.RunRequest{Positional: []string{string(value)}}
 	if to.IsMethod() {
-		if len(m.Key) == 0 || !utf8.Valid(m.Key) {
-			return nil, errors.New("the message needs a key in UTF-8, which is the actor's ID")
+		if len(m.Key) == 0 {
+			return nil, errors.New("the message needs a key, which is the actor's ID")
 		}
-		request.Positional = []string{string(encode(string(m.Key))), request.Positional[0]}
+		request.Positional = []string{string(encode(keyText(m.Key))), request.Positional[0]}
 	}
 	e, err := s.enqueue(to, request, "")
 	return e.GetArguments(), err
@@ -123,30 +124,12 @@ func (s *stream) enqueue(to *destination, r *messages.RunRequest, key string) (*
 	return e, err
 }
 
-// envelope returns a message in the format "message".
-func envelope(m *broker.Message) []byte {
-	fields := map[string]any{"id": nil, "key": nil, "headers": map[string]string{}, "time": nil}
-	if m.ID != "" {
-		fields["id"] = m.ID
+// keyText returns a key as an actor's ID or a routing key, which must be text.
+func keyText(key []byte) string {
+	if utf8.Valid(key) {
+		return string(key)
 	}
-	if m.Key != nil {
-		fields["key"] = string(m.Key)
-	}
-	if m.Headers != nil {
-		fields["headers"] = m.Headers
-	}
-	if !m.Time.IsZero() {
-		fields["time"] = m.Time.UTC().Format(time.RFC3339Nano)
-	}
-	switch {
-	case m.Tombstone:
-		fields["body"] = nil
-	case utf8.Valid(m.Body):
-		fields["body"] = string(m.Body)
-	default:
-		fields["body_base64"] = m.Body
-	}
-	return encode(fields)
+	return "base64:" + base64.StdEncoding.EncodeToString(key)
 }
 
 // encode returns the JSON form of strings, and of maps that contain them.
@@ -168,7 +151,7 @@ func letterArguments(to *destination, m *broker.Message, value []byte) *messages
 	}
 	key := []byte("null")
 	if m.Key != nil {
-		key = encode(shorten(string(m.Key), maxReason))
+		key = encode(shorten(keyText(m.Key), maxReason))
 	}
 	return &messages.Arguments{Positional: [][]byte{key, value}}
 }

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,11 +14,13 @@ import (
 func TestMessageBecomesArgumentsOrADeadLetter(t *testing.T) {
 	const (
 		function, method, queue = "app.f", "app.method", "queue:events"
-		noActor                 = "the message needs a key in UTF-8, which is the actor's ID"
+		noActor                 = "the message needs a key, which is the actor's ID"
 		handle                  = `{"$flow.blob":"` + messages.BlobPath + `x"}`
 	)
 	keyed := func(key, text string) broker.Message { return broker.Message{Key: []byte(key), Body: []byte(text)} }
-	complete := broker.Message{ID: "7", Key: []byte("k"), Headers: map[string]string{"h": "v"}, Time: time.Unix(1, 5e8).In(time.FixedZone("", 3600)), Body: []byte("b")}
+	complete := broker.Message{ID: "7", Key: []byte("k"), Headers: []broker.Header{{Name: "h", Value: []byte("v")}}, Time: time.Unix(1, 5e8).In(time.FixedZone("", 3600)), Body: []byte("b")}
+	binary := broker.Message{ID: "\xfd", Key: []byte("\xfe"), Properties: map[string]any{"priority": 1, "reply_to": "r", "type": "\xfe"},
+		Headers: []broker.Header{{Name: "h"}, {Name: "h", Value: []byte("\xff")}, {Name: "sqs", Value: []byte("a"), Binary: true}}}
 	for name, test := range map[string]struct {
 		target, format string
 		message        broker.Message
@@ -39,11 +42,17 @@ func TestMessageBecomesArgumentsOrADeadLetter(t *testing.T) {
 		"envelope":               {function, "message", complete, `{"body":"b","headers":{"h":"v"},"id":"7","key":"k","time":"1970-01-01T00:00:01.5Z"}`, ""},
 		"binary envelope":        {function, "message", body("\xfe"), `{"body_base64":"/g==","headers":{},"id":null,"key":null,"time":null}`, ""},
 		"tombstone envelope":     {function, "message", broker.Message{Tombstone: true}, `{"body":null,"headers":{},"id":null,"key":null,"time":null}`, ""},
-		"actor":                  {method, "json", keyed("k", "1"), `"k", 1`, ""},
-		"actor without a key":    {method, "json", body("1"), "null, 1", noActor},
-		"actor, invalid body":    {method, "json", keyed("k", "{"), `"k", "{"`, "not JSON"},
-		"queue":                  {queue, "json", keyed("k", "1"), "1", ""},
-		"queue, invalid body":    {queue, "json", keyed("k", "{"), `"{"`, "not JSON"},
+		"binary fields": {function, "message", binary, `{"body":"","headers":{"h":"\ufffd","sqs":"YQ=="},"headers_base64":{"h":"/w=="},` +
+			`"id":"\ufffd","id_base64":"/Q==","key":"\ufffd","key_base64":"/g==","time":null}`, ""},
+		"full": {function, "full", binary, `{"body":"","headers":[{"name":"h","value":null},{"name":"h","value_base64":"/w=="},{"name":"sqs","value":"a"}],` +
+			`"id_base64":"/Q==","key_base64":"/g==","properties":{"priority":1,"reply_to":"r","type_base64":"/g=="},"time":null}`, ""},
+		"actor with a binary key":  {method, "json", keyed("\xfe", "1"), `"base64:/g==", 1`, ""},
+		"letter with a binary key": {method, "json", keyed("\xfe", "{"), `"base64:/g==", "{"`, "not JSON"},
+		"actor":                    {method, "json", keyed("k", "1"), `"k", 1`, ""},
+		"actor without a key":      {method, "json", body("1"), "null, 1", noActor},
+		"actor, invalid body":      {method, "json", keyed("k", "{"), `"k", "{"`, "not JSON"},
+		"queue":                    {queue, "json", keyed("k", "1"), "1", ""},
+		"queue, invalid body":      {queue, "json", keyed("k", "{"), `"{"`, "not JSON"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(t *testing.T, w *world) {
@@ -62,11 +71,26 @@ func TestMessageBecomesArgumentsOrADeadLetter(t *testing.T) {
 }
 
 // Replacing the invalid bytes would send messages with different keys to the same place.
-func TestBinaryKeyCannotSelectAnActorOrARoute(t *testing.T) {
-	for _, target := range []string{"app.method", "queue:events"} {
+func TestBinaryKeyIsRoutedInBase64(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		item := w.stream("kafka", "queue:events").item(&broker.Message{Key: []byte("\xfe"), Body: []byte("1")}, false)
+		equal(t, "reason", item.Invalid, "")
+		equal(t, "routing key", item.Publish.RoutingKey, "base64:/g==")
+	})
+}
+
+func TestEqualMessagesDifferByKeyIfTheTargetUsesIt(t *testing.T) {
+	for target, differ := range map[string]bool{"app.f": false, "app.method": true, "queue:events": true} {
 		inWorld(t, func(t *testing.T, w *world) {
-			item := w.stream("kafka", target).item(&broker.Message{Key: []byte("\xfe"), Body: []byte("1")}, false)
-			equal(t, "is a dead letter", strings.Contains(item.Invalid, "UTF-8"), true)
+			s := w.stream("kafka", target)
+			item := func(key string) *messages.IngestItem {
+				return s.item(&broker.Message{Identity: "same", Key: []byte(key), Body: []byte("1")}, false)
+			}
+			first := item("a")
+			equal(t, "ID of a redelivery", callID(item("a")), callID(first))
+			equal(t, "the IDs differ", callID(item("b")) != callID(first), differ)
+			s.plan.level = messages.LevelBrokers - 1
+			equal(t, "ID before the upgrade", callID(item("a")), cmp.Or(messages.CallIDFrom(first.Former), callID(first)))
 		})
 	}
 }

@@ -17,6 +17,7 @@ type plan struct {
 
 	connection    *messages.Object // nil if it does not exist
 	networkPaused bool
+	level         uint32 // the network's feature level
 
 	queue   *destination            // set if the target is a queue
 	sockets map[string]*destination // by name: the target, the queue's sockets, or those that rows may call
@@ -36,7 +37,7 @@ func readPlan(network Network, view kv.View, id string) *plan {
 	if !ok {
 		return nil
 	}
-	p := &plan{Source: o.GetSource(), id: o.Id, name: o.Name, owner: o.Owner, networkPaused: model.IsPaused(view), sockets: map[string]*destination{}}
+	p := &plan{Source: o.GetSource(), id: o.Id, name: o.Name, owner: o.Owner, networkPaused: model.IsPaused(view), level: model.FeatureLevel(view), sockets: map[string]*destination{}}
 	connection, _ := p.Origin()
 	if c, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, connection); ok && c.Status != model.Deleting {
 		p.connection = c
@@ -80,6 +81,11 @@ func (p *plan) isOutbox() bool { return model.IsOutbox(p.connection) }
 
 // target returns the destination of a broker's messages, or nil if it does not exist.
 func (p *plan) target() *destination { return cmp.Or(p.queue, p.sockets[p.To]) }
+
+// usesKeys reports whether messages that differ only in their keys become different calls.
+func (p *plan) usesKeys() bool {
+	return p.queue != nil || p.target().IsMethod() || p.Format == messages.FormatMessage || p.Format == messages.FormatFull
+}
 
 // subscription returns a text that changes whenever the source must reconnect.
 func (p *plan) subscription() string {

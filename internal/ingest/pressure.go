@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -19,8 +20,9 @@ const (
 
 // pressure tracks the sockets that a source must not call for now.
 type pressure struct {
-	network Network
-	home    messages.GroupID
+	network  Network
+	home     messages.GroupID
+	children *childPressure
 
 	blocked map[string]string           // the reason, by the socket's ID
 	sent    map[messages.GroupID]uint64 // the outbox's last message when the source last stored calls
@@ -51,7 +53,7 @@ func (p *pressure) query(ctx context.Context, partition messages.GroupID, ids []
 	var err error
 	delivered := p.delivered(partition)
 	if delivered {
-		found, err = p.network.Pressure(ctx, partition, ids)
+		found, err = p.network.Pressure(ctx, partition, &messages.PressureQuery{Sockets: ids})
 	}
 	if err != nil || !delivered {
 		for _, id := range ids {
@@ -62,6 +64,9 @@ func (p *pressure) query(ctx context.Context, partition messages.GroupID, ids []
 		if one.Saturated || p.blocked[one.Socket] != "" {
 			reasons[one.Socket] = "has too many waiting calls"
 		}
+	}
+	for _, id := range ids {
+		reasons[id] = cmp.Or(reasons[id], p.children.reason(id))
 	}
 	return reasons
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -18,8 +19,12 @@ import (
 // key, so a key can be used in both ways.
 func (s *stream) rowItem(m *broker.Message) *messages.IngestItem {
 	to := s.plan.sockets[m.Row.Socket]
-	letter := messages.DeriveCallID(m.ID+" "+string(m.Key), s.id, 0, to.partition).Bytes()
-	item := &messages.IngestItem{Name: to.name, Origin: "source " + s.name, Letter: letter}
+	sum := sha256.Sum256(append(bytes.Clone(m.Row.Args), m.Row.Kwargs...))
+	digest := sum[:16]
+	// The row's writer can find these IDs. A row that is valid now has another one than when it was not.
+	seq, _ := strconv.ParseUint(m.ID, 10, 64)
+	letters, index := messages.RowLetterID(to.name, string(m.Key), digest, to.partition), int(uint16(2*seq))
+	item := &messages.IngestItem{Name: to.name, Origin: "source " + s.name, Letter: letters.At(index).Bytes()}
 	request, err := s.request(m)
 	if err == nil {
 		err = parseOptions(m.Row.Options, request)
@@ -28,11 +33,10 @@ func (s *stream) rowItem(m *broker.Message) *messages.IngestItem {
 		item.Call, err = s.enqueue(to, request, string(m.Key))
 	}
 	if err != nil {
-		item.Invalid = reason(m, err)
-		item.Call = &messages.Enqueue{Id: letter, Socket: to.id, Owner: s.plan.owner, Arguments: rowArguments(m.Row, request)}
+		item.Invalid, item.Letter = reason(m, err), letters.At(index+1).Bytes()
+		item.Call = &messages.Enqueue{Id: item.Letter, Socket: to.id, Owner: s.plan.owner, Arguments: rowArguments(m.Row, request)}
 	} else if item.Call.Content == nil { // the arguments are large
-		sum := sha256.Sum256(append(bytes.Clone(m.Row.Args), m.Row.Kwargs...))
-		item.Call.Content = sum[:16]
+		item.Call.Content = digest
 	}
 	return item
 }

@@ -90,3 +90,13 @@ func TestMalformedKwargsAreAnError(t *testing.T) {
 		}
 	}
 }
+
+func TestARowIsNotHiddenByTheLetterOfAnotherWithItsNumber(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		s, letters := w.stream("sql", "*"), map[string]bool{}
+		for _, m := range []broker.Message{row("app.f", "[false]", "{}", "{}"), row("app.f", "[1]", "{}", `{"typo":1}`), rowFor("app.f"), rowFor("app.f")} {
+			letters[string(s.item(&m, false).Letter)] = true
+		}
+		equal(t, "different IDs", len(letters), 3)
+	})
+}

@@ -25,6 +25,7 @@ const (
 	brokerTimeout  = time.Minute // for one request of a reader
 	firstRetry     = 100 * time.Millisecond
 	lastRetry      = 5 * time.Second
+	maxReopens     = 8 // without a successful step, after which the source is failing
 )
 
 // stream runs one source. Only status is shared with other goroutines.
@@ -40,7 +41,10 @@ type stream struct {
 	changed  <-chan struct{}
 	pressure pressure
 	state    *messages.SourceState // after the last command
+	lag      broker.Lag            // as last measured
 	lagDue   time.Time
+	stored   time.Time     // when messages were last stored
+	advanced time.Time     // the same, or when the source last expected none
 	busy     bool          // messages were stored since the lag was last measured with none to fetch
 	delay    time.Duration // before the next connection
 }
@@ -49,14 +53,21 @@ func newStream(r *Runner, source *messages.Object, stop context.CancelFunc) *str
 	return &stream{
 		network: r.network, id: source.Id, name: source.Name, logger: r.logger.With("source", source.Name), stop: stop,
 		status:   status{report: &messages.SourceReport{Source: source.Id, State: messages.SourceStarting, Since: time.Now().UnixMicro()}},
-		pressure: pressure{network: r.network, home: r.partition, blocked: map[string]string{}, sent: map[messages.GroupID]uint64{}},
+		pressure: pressure{network: r.network, home: r.partition, children: r.children, blocked: map[string]string{}, sent: map[messages.GroupID]uint64{}},
 	}
 }
 
 func (s *stream) run(ctx context.Context) {
-	for ctx.Err() == nil {
+	for reopens := 0; ctx.Err() == nil; {
 		err := s.session(ctx)
+		if reopens++; s.delay == 0 || !errors.Is(err, broker.ErrReopen) {
+			reopens = 0
+		}
+		if reopens >= maxReopens {
+			err = errors.New("the source keeps reconnecting, because its topic, target or position changes during each attempt")
+		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, broker.ErrReopen) {
+			s.advanced = time.Time{}
 			s.status.forgetLag()
 			s.report(failing(err))
 		}
@@ -130,7 +141,10 @@ func (s *stream) subscribe(ctx context.Context) (broker.Reader, error) {
 	if err := s.load(); err != nil {
 		return nil, err
 	}
-	to := broker.Subscription{Source: s.name, Topic: topic, Start: s.plan.Start}
+	to := broker.Subscription{Source: s.name, Topic: topic, Start: s.plan.Start, Previous: s.state.Position}
+	if s.plan.StartTime != 0 {
+		to.StartTime = time.UnixMicro(s.plan.StartTime)
+	}
 	switch {
 	case s.state.Starts > s.plan.Starts: // this node's replica of the model is behind
 		return nil, broker.ErrReopen
@@ -162,7 +176,8 @@ func (s *stream) step(ctx context.Context, reader broker.Reader) error {
 		return err
 	}
 	if len(batch.Messages) > 0 {
-		s.busy = true
+		s.busy, s.stored = true, time.Now()
+		s.pressure.children.refresh()
 		if _, err := within(ctx, brokerTimeout, func(ctx context.Context) (any, error) { return nil, reader.Ack(ctx, batch.Messages) }); err != nil {
 			return err
 		}
@@ -173,8 +188,12 @@ func (s *stream) step(ctx context.Context, reader broker.Reader) error {
 	if err := s.measure(ctx, reader, fetched == 0); err != nil {
 		return err
 	}
+	if c == running {
+		c = s.progress(len(batch.Messages) > 0)
+	}
 	s.report(c)
 	if request.Limit == 0 {
+		s.advanced = time.Time{}
 		sleep(ctx, idleTime)
 	}
 	return ctx.Err()
@@ -223,6 +242,11 @@ func (s *stream) admit(ctx context.Context) (condition, broker.Request) {
 	}
 	s.pressure.check(ctx, sockets)
 	var reason string
+	if queue := s.plan.queue; queue != nil {
+		if why := s.pressure.children.reason(queue.id); why != "" {
+			reason = "queue " + queue.name + " " + why
+		}
+	}
 	for name, d := range s.plan.sockets {
 		if why := s.pressure.blocked[d.id]; why != "" {
 			reason = max(reason, "socket "+name+" "+why) // the same socket in every step
@@ -260,7 +284,7 @@ func (s *stream) measure(ctx context.Context, reader broker.Reader, idle bool) e
 		return err
 	}
 	s.lagDue, s.busy = time.Now().Add(lagInterval), s.busy && !idle
-	s.status.setLag(lag, s.whyRowsStay)
+	s.setLag(lag)
 	return nil
 }
 

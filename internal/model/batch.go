@@ -93,7 +93,7 @@ func (c *change) applyOne(op string, m *messages.ModelChange) *messages.Error {
 	case *messages.ModelChange_Create:
 		return c.audited(by, m.Create, c.create(m.Create))
 	case *messages.ModelChange_Update:
-		seen := &messages.Update{Kind: m.Update.Kind, Name: m.Update.Name, Object: m.Update.Object, Fields: m.Update.Fields, Functions: m.Update.Functions, Sockets: m.Update.Sockets}
+		seen := &messages.Update{Kind: m.Update.Kind, Name: m.Update.Name, Object: m.Update.Object, Fields: m.Update.Fields, Functions: m.Update.Functions, Sockets: m.Update.Sockets, Declared: m.Update.Declared}
 		return c.audited(by, seen, c.update(seen))
 	case *messages.ModelChange_Delete:
 		return c.audited(by, m.Delete, c.deleteTogether(m.Delete))

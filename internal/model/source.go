@@ -73,7 +73,7 @@ func (c *change) checkNewSource(op string, o *messages.Object) *messages.Error {
 		return messages.Errorf(messages.Invalid, op, o.Name, "only the target of an outbox can contain *").WithHint("to route messages by key, use queue:NAME")
 	}
 	s.Partition = c.sourcePartition(s, connection)
-	return checkSourceSettings(op, o, connection)
+	return cmp.Or(c.checkSourceSettings(op, o, connection), c.recordStart(op, o))
 }
 
 // connection returns a connection that has one of the given types.
@@ -100,13 +100,15 @@ func (c *change) sourcePartition(s *messages.Source, connection *messages.Object
 }
 
 // checkSourceSettings validates the fields that can change. connection is nil if it was deleted.
-func checkSourceSettings(op string, o, connection *messages.Object) *messages.Error {
+func (c *change) checkSourceSettings(op string, o, connection *messages.Object) *messages.Error {
 	s := o.GetSource()
 	s.Format, s.Start = cmp.Or(s.Format, messages.FormatJSON), cmp.Or(s.Start, messages.StartEarliest)
 	group, isGroup := strings.CutPrefix(s.Start, messages.StartGroupPrefix)
 	switch {
-	case !slices.Contains([]string{messages.FormatJSON, messages.FormatText, messages.FormatMessage}, s.Format):
-		return messages.Errorf(messages.Invalid, op, o.Name, "invalid format %.40q", s.Format).WithHint("valid formats: json, text, message")
+	case s.Format == messages.FormatFull && FeatureLevel(c) < messages.LevelBrokers:
+		return messages.Errorf(messages.Invalid, op, o.Name, "upgrade required: the format full needs feature level %d", messages.LevelBrokers)
+	case !slices.Contains([]string{messages.FormatJSON, messages.FormatText, messages.FormatMessage, messages.FormatFull}, s.Format):
+		return messages.Errorf(messages.Invalid, op, o.Name, "invalid format %.40q", s.Format).WithHint("valid formats: json, text, message, full")
 	case IsOutbox(connection) && s.Format != messages.FormatJSON:
 		return messages.Errorf(messages.Invalid, op, o.Name, "an outbox has no format, because its rows contain the arguments")
 	case s.Start == messages.StartEarliest:
@@ -119,20 +121,52 @@ func checkSourceSettings(op string, o, connection *messages.Object) *messages.Er
 	return nil
 }
 
+// recordStart notes when a source's start was set. It rejects a time that does not exist.
+func (c *change) recordStart(op string, o *messages.Object) *messages.Error {
+	if FeatureLevel(c) < messages.LevelBrokers {
+		return nil
+	}
+	s := o.GetSource()
+	if _, ok := messages.ParseStartTime(s.Start); !ok && startTime.MatchString(s.Start) {
+		return messages.Errorf(messages.Invalid, op, o.Name, "invalid start position %.40q: there is no such date or time", s.Start)
+	}
+	s.StartTime = c.now
+	return nil
+}
+
+// moveSource handles an update of start. Compose files are compared with the declared start, so that an
+// unchanged file does not undo a user's move.
+func (c *change) moveSource(op string, o *messages.Object, before *messages.Source, declared bool) *messages.Error {
+	s := o.GetSource()
+	switch {
+	case FeatureLevel(c) < messages.LevelBrokers:
+	case !declared:
+		s.DeclaredStart = cmp.Or(before.DeclaredStart, before.Start)
+	default:
+		if s.DeclaredStart = ""; s.Start == before.Start { // the file only records the user's move
+			return nil
+		}
+	}
+	s.Starts++
+	return c.recordStart(op, o)
+}
+
 // checkSourceUpdate validates a changed source, and counts the updates that its reader must act on.
-func (c *change) checkSourceUpdate(op string, o *messages.Object, fields []string) *messages.Error {
+func (c *change) checkSourceUpdate(op string, o *messages.Object, m *messages.Update) *messages.Error {
 	s, before := o.GetSource(), load(c, o.Kind, o.Id).GetSource()
 	if s.From != before.From || s.To != before.To {
 		return messages.Errorf(messages.Invalid, op, o.Name, "from and to cannot be changed").WithHint("add another source, and delete this one")
 	}
-	if slices.Contains(fields, "source.start") {
-		s.Starts++
+	if slices.Contains(m.Fields, "source.start") {
+		if refusal := c.moveSource(op, o, before, m.Declared); refusal != nil {
+			return refusal
+		}
 	}
-	if slices.Contains(fields, "source.paused") && !s.Paused {
+	if slices.Contains(m.Fields, "source.paused") && !s.Paused {
 		s.Resumes++
 	}
 	name, _ := s.Origin()
-	return checkSourceSettings(op, o, named(c, messages.Kind_KIND_PROCESSOR, name))
+	return c.checkSourceSettings(op, o, named(c, messages.Kind_KIND_PROCESSOR, name))
 }
 
 func (c *change) deleteSource(o *messages.Object) {

@@ -25,6 +25,7 @@ func TestSourcesAreValidated(t *testing.T) {
 		"cannot be a queue":        {From: "db/t", To: "queue:q"},
 		"can contain *":            {From: "events/t", To: "s*"},
 		"invalid format":           {From: "events/t", To: "s", Format: "xml"},
+		"upgrade required":         {From: "events/t", To: "s", Format: "full"},
 		"has no format":            {From: "db/t", To: "s", Format: "text"},
 		"only a Kafka source":      {From: "db/t", To: "s", Start: "latest"},
 		"invalid start":            {From: "events/t", To: "s", Start: "group:"},
@@ -41,7 +42,7 @@ func TestSourcesAreValidated(t *testing.T) {
 	w.do(update("source.paused", &messages.Source{Paused: true}))
 	w.do(update("source.paused", &messages.Source{}))
 	s := w.get(messages.Kind_KIND_SOURCE, "s").GetSource()
-	if s.Starts != 1 || s.Resumes != 1 || s.Partition != w.get(messages.Kind_KIND_PROCESSOR, "db").GetProcessor().Partition {
+	if s.Starts != 1 || s.StartTime != 0 || s.DeclaredStart != "" || s.Resumes != 1 || s.Partition != w.get(messages.Kind_KIND_PROCESSOR, "db").GetProcessor().Partition {
 		t.Errorf("the source is %v", s)
 	}
 	w.do(&messages.Delete{Kind: messages.Kind_KIND_SOURCE, Name: "s"})

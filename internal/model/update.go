@@ -180,7 +180,7 @@ func (c *change) checkUpdate(op string, o *messages.Object, m *messages.Update) 
 	case messages.Kind_KIND_SINK:
 		return c.checkSink(op, o)
 	case messages.Kind_KIND_SOURCE:
-		return c.checkSourceUpdate(op, o, m.Fields)
+		return c.checkSourceUpdate(op, o, m)
 	case messages.Kind_KIND_NETWORK:
 		return c.checkNetwork(op, o, m)
 	case messages.Kind_KIND_PLUG:

@@ -59,8 +59,8 @@ func (s sourceNetwork) Store(ctx context.Context, large []messages.Large, c *mes
 	return sinkPartition{s.rep, s.node}.Propose(ctx, c)
 }
 
-func (s sourceNetwork) Pressure(ctx context.Context, partition messages.GroupID, sockets []string) ([]*messages.Pressure, error) {
-	query := &messages.QueryRequest_Pressure{Pressure: &messages.PressureQuery{Sockets: sockets}}
+func (s sourceNetwork) Pressure(ctx context.Context, partition messages.GroupID, q *messages.PressureQuery) ([]*messages.Pressure, error) {
+	query := &messages.QueryRequest_Pressure{Pressure: q}
 	response, err := s.node.router.QueryLeader(ctx, &messages.QueryRequest{Group: uint32(partition), Query: query})
 	return response.GetPressure(), err
 }

@@ -58,6 +58,10 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Calls:
 		to.Page = partition.GetCalls(view, q.Calls.GetIds(), now)
 	case *messages.QueryRequest_Key:
+		if q.Key.GetRowLetters() {
+			to.Call = partitionsources.RowLetter(view, messages.CallIDFrom(q.Key.Id))
+			break
+		}
 		to.Page = partition.FindAlternates(view, q.Key, now)
 	case *messages.QueryRequest_Resolve:
 		page, err := partition.Resolve(view, q.Resolve)
@@ -138,7 +142,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Sinks:
 		to.Sinks = sinks.List(view, q.Sinks.GetSink())
 	case *messages.QueryRequest_Pressure:
-		to.Pressure = partitionsources.Pressure(view, q.Pressure.GetSockets())
+		to.Pressure = partitionsources.QueryPressure(view, q.Pressure)
 	case *messages.QueryRequest_Waiting:
 		to.Waiting = partition.Waiting(view)
 	case *messages.QueryRequest_Standings:

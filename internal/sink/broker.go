@@ -28,7 +28,7 @@ func (t *brokerTarget) Write(ctx context.Context, calls []*messages.Call) error 
 	}
 	all := make([]broker.Outgoing, len(calls))
 	for i, c := range calls {
-		all[i] = broker.Outgoing{ID: messages.CallIDFrom(c.Id).String(), Key: c.Name, Body: line(c)}
+		all[i] = broker.Outgoing{ID: messages.CallIDFrom(c.Id).String(), Key: []byte(c.Name), Body: line(c)}
 	}
 	confirmed, err := t.producer.Publish(ctx, settings, t.topic, all)
 	switch {

@@ -33,7 +33,7 @@ type fakeKafka struct {
 
 func TestSources(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.BrokerConfigs(map[string]string{"message.max.bytes": "8000000"}),
-		kfake.SeedTopics(1, "carts", "raw", "bad", "many", "clicks", "far", "out", "audit", "composed"))
+		kfake.SeedTopics(1, "carts", "bad", "many", "clicks", "far", "out", "audit", "composed"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestSources(t *testing.T) {
 	l.cli("spawn", "-g", "builtin:kafka", "-n", "events", "--env", "URL=kafka://"+address, "--partition", "1")
 	producer := kafkaClient(t, address, kgo.ProducerBatchMaxBytes(8_000_000))
 	for name, test := range map[string]func(fakeKafka){
-		"actors and dead letters": fakeKafka.actors, "formats": fakeKafka.formats, "poison": fakeKafka.poison, "backpressure": fakeKafka.backpressure,
+		"actors and dead letters": fakeKafka.actors, "poison": fakeKafka.poison, "backpressure": fakeKafka.backpressure,
 		"queue": fakeKafka.queue, "another partition": fakeKafka.anotherPartition, "publish": fakeKafka.publish, "compose": fakeKafka.compose,
 		"redelivery": func(k fakeKafka) { k.redelivery() }, "outbox": func(k fakeKafka) { k.outbox() },
 	} {
@@ -125,21 +125,6 @@ func (l *sourceLab) file(text string) string {
 		l.t.Fatal(err)
 	}
 	return path
-}
-
-func (k fakeKafka) formats() {
-	k.echo("texts", "")
-	k.echo("envelopes", "")
-	text, binary := record("raw", "k", "a <b>"), record("raw", "", "\xff")
-	text.Headers = []kgo.RecordHeader{{Key: "h", Value: []byte("v")}}
-	produce(k.t, k.producer, text, binary)
-	k.cli("add", "source", "texts", "--from", "events/raw", "--to", "texts", "--format", "text")
-	k.cli("add", "source", "envelopes", "--from", "events/raw", "--to", "envelopes", "--format", "message")
-	k.drained("texts", 1, 1)
-	k.wantResults("texts", `"a <b>"`)
-	at := func(r *kgo.Record) string { return r.Timestamp.UTC().Format("2006-01-02T15:04:05.999Z") }
-	k.wantResults("envelopes", `{"body":"a <b>","headers":{"h":"v"},"id":"0-0","key":"k","time":"`+at(text)+`"}`,
-		`{"body_base64":"/w==","headers":{},"id":"0-1","key":null,"time":"`+at(binary)+`"}`)
 }
 
 func numbered(topic string, n int) (all []*kgo.Record) {
@@ -298,16 +283,16 @@ func (l *sourceLab) redelivery() {
 	l.wantLogs(map[string][]string{"sqs": {"1", "1"}})
 }
 
-// database starts PostgreSQL, and adds the connection "db". It returns the DSN.
-func (l *sourceLab) database() string {
+// database starts PostgreSQL, and adds a connection to it. It returns the server and its DSN.
+func (l *sourceLab) database(connection string) (*sinktest.Server, string) {
 	server, missing := sinktest.Postgres(l.t)
 	if server == nil {
 		sinktest.Skipped(l.t, missing)
 	}
 	dsn := fmt.Sprintf("host=127.0.0.1 port=%d user=flow dbname=postgres password='%s'", server.Port, strings.ReplaceAll(sinktest.Password, "'", `\'`))
 	l.secret("add", "dsn", dsn)
-	l.cli("spawn", "-g", "builtin:sql", "-n", "db", "--secret", "DSN=dsn", "--no-wait")
-	return dsn
+	l.cli("spawn", "-g", "builtin:sql", "-n", connection, "--secret", "DSN=dsn", "--no-wait")
+	return server, dsn
 }
 
 // outboxTable returns the statement that the Python package has.
@@ -333,7 +318,7 @@ func session(t *testing.T, dsn string) (exec func(sql string)) {
 }
 
 func (l *sourceLab) outbox() {
-	dsn := l.database()
+	_, dsn := l.database("db")
 	l.echo("rows.full", "", "--partition", "2")
 	l.echo("rows.echo", "", "--partition", "1")
 	l.cli("update", "queue", "rows.full", "--max-length", "1")

@@ -32,7 +32,7 @@ func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messag
 		if err != nil {
 			return nil, err
 		}
-		response, err := s.findByKey(bounded, m.Key, owner)
+		response, err := s.findByKey(bounded, m.Key, owner, m.Row)
 		return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
 	}
 	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: m.States, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since})

@@ -10,7 +10,7 @@ import (
 
 // findByKey looks up a key without a scan: in each partition, a key maps to one ID and its alternates.
 // Among workflows with alternate IDs, it returns only those of owner.
-func (s *Service) findByKey(ctx context.Context, key, owner string) (*messages.FindCallsResponse, error) {
+func (s *Service) findByKey(ctx context.Context, key, owner string, row *messages.OutboxRow) (*messages.FindCallsResponse, error) {
 	sight, err := s.guard.Sight(ctx)
 	if err != nil {
 		return nil, err
@@ -20,6 +20,7 @@ func (s *Service) findByKey(ctx context.Context, key, owner string) (*messages.F
 		return nil, err
 	}
 	found := &messages.FindCallsResponse{}
+	var visible []*messages.Call
 	for _, group := range groups {
 		index, err := s.cluster.ReadIndex(ctx, group)
 		if err != nil {
@@ -41,8 +42,12 @@ func (s *Service) findByKey(ctx context.Context, key, owner string) (*messages.F
 		for _, call := range calls {
 			if call != nil && guard.InSight(sight, call) {
 				found.Calls = append(found.Calls, withoutLog(Info(call)))
+				visible = append(visible, call)
 			}
 		}
+	}
+	if row != nil {
+		return found, s.checkRow(ctx, key, row, visible)
 	}
 	return found, nil
 }

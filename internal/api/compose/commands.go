@@ -77,7 +77,8 @@ func (c *Change) commands(owner, document string, found *code) ([]*messages.Mode
 		fields = append(fields, resolvedCommit)
 	}
 	if c.Action == Alter {
-		return []*messages.ModelChange{update(&messages.Update{Kind: c.Kind, Name: o.Id, Object: o, Fields: fields, Expect: c.Before.stored.Version, Functions: functions})}, nil
+		return []*messages.ModelChange{update(&messages.Update{Kind: c.Kind, Name: o.Id, Object: o, Fields: fields, Expect: c.Before.stored.Version, Functions: functions,
+			Declared: c.Kind == messages.Kind_KIND_SOURCE})}, nil
 	}
 	o.Id, o.Owner, o.Document = uuid.NewString(), owner, document
 	if p := o.GetProcessor(); p != nil && c.After.Values["concurrency"] == "" {

@@ -116,7 +116,11 @@ func differing(before, after *Object) (words []word) {
 		if w.form == asConcurrency && !mentioned && before.autoCode && before.get(w) == "auto" {
 			continue // the processor has its default
 		}
-		if w.stays && !mentioned || before.get(w) == w.shown(after.get(w)) && !newSecret(w, before, after) {
+		current := before.get(w)
+		if w.field == "source.start" {
+			current = cmp.Or(before.stored.GetSource().GetDeclaredStart(), current)
+		}
+		if w.stays && !mentioned || current == w.shown(after.get(w)) && !newSecret(w, before, after) {
 			continue
 		}
 		words = append(words, w)

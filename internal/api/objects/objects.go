@@ -190,8 +190,8 @@ func (o *Service) parse(ctx context.Context, p *messages.Processor, keys bool) (
 	p = proto.CloneOf(p)
 	p.Apart = !keys
 	commit, functions, err := o.source.Inspect(bounded, p)
-	if name, builtin := messages.BuiltinOf(p.Gitrepo); builtin && o.cluster.Level() < messages.LevelConnectionChecks {
-		functions = catalog.OriginalFunctions(name)
+	if name, builtin := messages.BuiltinOf(p.Gitrepo); builtin && o.cluster.Level() < messages.FeatureLevel {
+		functions = catalog.FunctionsAt(name, o.cluster.Level())
 	}
 	if err == nil {
 		functions, err = supportedFunctions(o.cluster.Level(), p.Module, functions)

@@ -8,7 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -31,12 +34,20 @@ func Check(s broker.Settings) error {
 	return err
 }
 
+// seeds returns the brokers in a connection's URL, or nil if it is invalid.
+func seeds(s broker.Settings) []string {
+	hosts, ok := strings.CutPrefix(strings.TrimSpace(s.Variables["URL"]), "kafka://")
+	if hosts = strings.TrimSuffix(hosts, "/"); !ok || hosts == "" || strings.ContainsAny(hosts, "@/? ") {
+		return nil
+	}
+	return strings.Split(hosts, ",")
+}
+
 func options(s broker.Settings) ([]kgo.Opt, error) {
 	if err := s.Require("URL"); err != nil {
 		return nil, err
 	}
-	hosts, ok := strings.CutPrefix(strings.TrimSpace(s.Variables["URL"]), "kafka://")
-	if hosts = strings.TrimSuffix(hosts, "/"); !ok || hosts == "" || strings.ContainsAny(hosts, "@/? ") {
+	if seeds(s) == nil {
 		return nil, errors.New("the variable URL must look like kafka://HOST:PORT,HOST:PORT; put credentials into USERNAME and PASSWORD")
 	}
 	secure, err := s.TLS(false)
@@ -45,13 +56,15 @@ func options(s broker.Settings) ([]kgo.Opt, error) {
 	}
 	// The client also dials the addresses that brokers advertise with this function.
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, broker.HostTimeout)
+		defer cancel()
 		if secure != nil {
 			return (&tls.Dialer{NetDialer: s.Dialer(), Config: secure}).DialContext(ctx, network, address)
 		}
 		return s.Dialer().DialContext(ctx, network, address)
 	}
 	login, err := authentication(s)
-	return append(login, kgo.SeedBrokers(strings.Split(hosts, ",")...), kgo.Dialer(dial), kgo.ClientID("flow"), kgo.DisableClientMetrics(),
+	return append(login, kgo.Dialer(dial), kgo.ClientID("flow"), kgo.DisableClientMetrics(),
 		kgo.RetryTimeout(retryTimeout), kgo.MetadataMinAge(500*time.Millisecond)), err
 }
 
@@ -74,21 +87,46 @@ func authentication(s broker.Settings) ([]kgo.Opt, error) {
 	return nil, errors.New("the variable SASL must be plain, scram-sha-256 or scram-sha-512")
 }
 
-// connect returns a client that has reached a broker and logged in.
+// connect returns a client that has reached a broker and logged in. It tries all seeds concurrently,
+// because the library would wait for each dead one in turn.
 func connect(ctx context.Context, s broker.Settings, more ...kgo.Opt) (*kgo.Client, error) {
 	all, err := options(s)
 	if err != nil {
 		return nil, err
 	}
-	client, err := kgo.NewClient(append(all, more...)...)
-	if err != nil {
-		return nil, err
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var first atomic.Pointer[kgo.Client]
+	var attempts sync.WaitGroup
+	hosts := seeds(s)
+	failures := make([]error, len(hosts))
+	for i, host := range hosts {
+		attempts.Go(func() {
+			client, err := kgo.NewClient(slices.Concat(all, more, []kgo.Opt{kgo.SeedBrokers(host)})...)
+			if failures[i] = err; err != nil {
+				return
+			}
+			stop := context.AfterFunc(ctx, client.Close) // only this interrupts the handshake with a frozen broker
+			failures[i] = client.Ping(ctx)
+			switch {
+			case !stop():
+				failures[i] = ctx.Err()
+			case failures[i] == nil && first.CompareAndSwap(nil, client):
+				cancel()
+			default:
+				client.Close()
+			}
+		})
 	}
-	if err := client.Ping(ctx); err != nil {
-		client.Close()
-		return nil, fmt.Errorf("cannot connect to Kafka: %w", err)
+	attempts.Wait()
+	if client := first.Load(); client != nil {
+		return client, nil
 	}
-	return client, nil
+	err = failures[0]
+	for _, next := range failures[1:] {
+		err = fmt.Errorf("%w; %w", err, next)
+	}
+	return nil, fmt.Errorf("cannot connect to Kafka: %w", err)
 }
 
 // classify adds a kind to the errors that callers handle.
@@ -116,14 +154,13 @@ func Connect(ctx context.Context, s broker.Settings) (broker.Publisher, error) {
 func (p publisher) Publish(ctx context.Context, topic string, all []broker.Outgoing) (int, error) {
 	records := make([]*kgo.Record, len(all))
 	for i, m := range all {
-		// A nil value would be a tombstone.
-		r := &kgo.Record{Topic: topic, Value: append([]byte{}, m.Body...), Headers: []kgo.RecordHeader{{Key: idHeader, Value: []byte(m.ID)}}}
-		if m.Key != "" {
-			r.Key = []byte(m.Key)
+		r := &kgo.Record{Topic: topic, Key: m.Key, Headers: []kgo.RecordHeader{{Key: idHeader, Value: []byte(m.ID)}}}
+		if !m.Tombstone {
+			r.Value = append([]byte{}, m.Body...) // never nil
 		}
-		for name, value := range m.Headers {
-			if name != idHeader {
-				r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
+		for _, h := range m.Headers {
+			if h.Name != idHeader {
+				r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Name, Value: h.Value})
 			}
 		}
 		records[i] = r

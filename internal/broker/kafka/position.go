@@ -3,20 +3,36 @@ package kafka
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"strings"
-	"time"
+	"maps"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-
-	"github.com/elasticcode/flow/internal/broker"
-	"github.com/elasticcode/flow/messages"
 )
 
 // position is what a source stores with its calls. Partitions store its JSON form.
 type position struct {
 	Topic   [16]byte        `json:"topic"`   // the topic's ID, which is zero before Kafka 2.8
 	Offsets map[int32]int64 `json:"offsets"` // of the next record, by partition
+
+	// Kafka reuses offsets after it has lost the end of a log. These fields locate the loss.
+	Epochs map[int32]int32 `json:"epochs,omitempty"` // a leader epoch whose log reached the offset
+	Times  map[int32]int64 `json:"times,omitempty"`  // the highest timestamp that was read, in Unix milliseconds
+}
+
+// place is the position that follows a record in its partition.
+type place struct {
+	partition, epoch int32
+	next, time       int64
+}
+
+func (p position) advance(to place) {
+	p.Offsets[to.partition], p.Epochs[to.partition] = to.next, to.epoch
+	p.Times[to.partition] = max(p.Times[to.partition], to.time)
+}
+
+func (p position) clone() position {
+	return position{p.Topic, maps.Clone(p.Offsets), maps.Clone(p.Epochs), maps.Clone(p.Times)}
 }
 
 func (p position) encode() []byte {
@@ -28,6 +44,7 @@ func (p position) encode() []byte {
 type topicState struct {
 	id         [16]byte
 	first, end map[int32]int64 // end excludes open transactions
+	epochs     map[int32]int32 // of the current leaders; negative before Kafka 2.1
 }
 
 func describe(ctx context.Context, admin *kadm.Client, topic string) (t topicState, err error) {
@@ -41,6 +58,10 @@ func describe(ctx context.Context, admin *kadm.Client, topic string) (t topicSta
 	if err == nil {
 		t.end, err = offsets(admin.ListCommittedOffsets(ctx, topic))
 	}
+	t.epochs = map[int32]int32{}
+	for partition, detail := range topics[topic].Partitions {
+		t.epochs[partition] = detail.LeaderEpoch
+	}
 	return t, classify(topic, err)
 }
 
@@ -53,77 +74,51 @@ func offsets(listed kadm.ListedOffsets, err error) (map[int32]int64, error) {
 	return all, listed.Error()
 }
 
-// resume returns the position at which to read each partition, and the number of offsets that Kafka
-// has deleted since the stored position.
-func resume(ctx context.Context, admin *kadm.Client, to broker.Subscription) (at position, missed int64, err error) {
-	t, err := describe(ctx, admin, to.Topic)
+// requested returns the stored position, or else the start position.
+func (r *reader) requested(ctx context.Context, t topicState) (at position, err error) {
+	stored := r.to.Position
+	if stored == nil {
+		start, err := startOffsets(ctx, r.admin, r.to, t)
+		if !errors.Is(err, errInvalidStart) || r.to.Previous == nil {
+			return position{Topic: t.id, Offsets: start}, err
+		}
+		stored, r.warning = r.to.Previous, "the source was not moved: "+err.Error()
+	}
+	err = json.Unmarshal(stored, &at)
+	return at, err
+}
+
+// resume validates the requested position against the topic, and sets the reader's position.
+func (r *reader) resume(ctx context.Context) error {
+	t, err := describe(ctx, r.admin, r.to.Topic)
 	if err != nil {
-		return at, 0, err
+		return err
 	}
-	var stored position
-	if to.Position == nil {
-		stored.Topic = t.id
-		stored.Offsets, err = startOffsets(ctx, admin, to, t)
-	} else {
-		err = json.Unmarshal(to.Position, &stored)
-	}
+	stored, err := r.requested(ctx, t)
 	if err != nil {
-		return at, 0, err
+		return err
 	}
-	// Only an offset beyond the high watermark shows that the log was truncated.
-	high, err := offsets(admin.ListEndOffsets(ctx, to.Topic))
+	if stored.Topic != t.id && stored.Topic != [16]byte{} {
+		stored, r.warning = position{}, "the topic was created again, so the source has started at its first record"
+	}
+	valid, err := r.validOffsets(ctx, stored, t)
 	if err != nil {
-		return at, 0, err
+		return err
 	}
-	recreated := stored.Topic != t.id && stored.Topic != [16]byte{}
-	at = position{Topic: t.id, Offsets: map[int32]int64{}}
+	r.at = position{t.id, map[int32]int64{}, map[int32]int32{}, map[int32]int64{}}
 	for partition, first := range t.first {
-		offset, known := stored.Offsets[partition]
-		if !known || recreated {
-			offset = first
+		offset, known := valid[partition]
+		if known {
+			r.missed += max(0, first-offset)
 		}
-		missed += max(0, first-offset)
-		at.Offsets[partition] = max(first, min(offset, high[partition]))
-	}
-	return at, missed, nil
-}
-
-// startOffsets returns the offsets of a start position. A partition without one is read from its first
-// record.
-func startOffsets(ctx context.Context, admin *kadm.Client, to broker.Subscription, t topicState) (map[int32]int64, error) {
-	group, isGroup := strings.CutPrefix(to.Start, messages.StartGroupPrefix)
-	switch {
-	case to.Start == messages.StartEarliest:
-		return nil, nil
-	case to.Start == messages.StartLatest:
-		return t.end, nil
-	case isGroup:
-		return groupOffsets(ctx, admin, group, to.Topic)
-	}
-	for _, layout := range []string{time.RFC3339, time.DateOnly} {
-		if at, err := time.Parse(layout, to.Start); err == nil {
-			return offsets(admin.ListOffsetsAfterMilli(ctx, max(at.UnixMilli(), 0), to.Topic))
+		epoch, hasEpoch := stored.Epochs[partition]
+		if !hasEpoch || max(first, offset) != stored.Offsets[partition] || epoch > t.epochs[partition] {
+			epoch = t.epochs[partition]
 		}
-	}
-	return nil, fmt.Errorf("the start position %s is not a valid time", to.Start)
-}
-
-func groupOffsets(ctx context.Context, admin *kadm.Client, group, topic string) (map[int32]int64, error) {
-	committed, err := admin.FetchOffsets(ctx, group)
-	if err == nil {
-		err = committed.Error()
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the offsets of consumer group %s: %w", group, err)
-	}
-	all := map[int32]int64{}
-	for partition, o := range committed[topic] {
-		if o.At >= 0 {
-			all[partition] = o.At
+		if offset < stored.Offsets[partition] {
+			r.warning = fmt.Sprintf("Kafka has truncated partition %d, so the source went back from offset %d to %d", partition, stored.Offsets[partition], offset)
 		}
+		r.at.advance(place{partition, epoch, max(first, offset), stored.Times[partition]})
 	}
-	if len(all) == 0 { // a misspelled name must not replay the whole topic
-		return nil, fmt.Errorf("consumer group %s has no offsets for topic %s", group, topic)
-	}
-	return all, nil
+	return nil
 }

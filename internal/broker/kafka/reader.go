@@ -25,11 +25,12 @@ const (
 
 // reader reads all partitions of a topic. It belongs to no consumer group.
 type reader struct {
-	client *kgo.Client
-	admin  *kadm.Client
-	to     broker.Subscription
-	at     position // after the last batch
-	missed int64    // not reported yet
+	client  *kgo.Client
+	admin   *kadm.Client
+	to      broker.Subscription
+	at      position // after the last batch
+	missed  int64    // not reported yet
+	warning string
 
 	committed  atomic.Pointer[map[int32]int64] // the offsets that the consumer group has
 	committing atomic.Bool
@@ -45,7 +46,7 @@ func Subscribe(ctx context.Context, s broker.Settings, to broker.Subscription) (
 		return nil, err
 	}
 	r := &reader{client: client, admin: kadm.NewClient(client), to: to}
-	if r.at, r.missed, err = resume(ctx, r.admin, to); err != nil {
+	if err := r.resume(ctx); err != nil {
 		client.Close()
 		return nil, err
 	}
@@ -57,21 +58,15 @@ func Subscribe(ctx context.Context, s broker.Settings, to broker.Subscription) (
 	return r, nil
 }
 
-// place is the offset that follows a message in its partition.
-type place struct {
-	partition int32
-	next      int64
-}
-
 func (r *reader) Fetch(ctx context.Context, request broker.Request) (broker.Batch, error) {
-	before := position{r.at.Topic, maps.Clone(r.at.Offsets)}
+	before := r.at.clone()
 	var all []broker.Message
 	var places []place
 	if request.Limit > 0 {
 		polling, cancel := context.WithTimeout(ctx, pollTime)
 		fetches := r.client.PollRecords(polling, request.Limit)
 		cancel()
-		err := r.read(fetches, func(m broker.Message, p place) { all, places = append(all, m), append(places, p) })
+		err := r.read(ctx, fetches, func(m broker.Message, p place) { all, places = append(all, m), append(places, p) })
 		if err != nil {
 			return broker.Batch{}, err
 		}
@@ -81,7 +76,7 @@ func (r *reader) Fetch(ctx context.Context, request broker.Request) (broker.Batc
 			return r.at.encode()
 		}
 		for _, p := range places[:n] {
-			before.Offsets[p.partition] = p.next
+			before.advance(p)
 		}
 		return before.encode()
 	}}
@@ -90,14 +85,14 @@ func (r *reader) Fetch(ctx context.Context, request broker.Request) (broker.Batc
 }
 
 // read passes on the records of a poll, and moves the position past them.
-func (r *reader) read(fetches kgo.Fetches, add func(broker.Message, place)) error {
+func (r *reader) read(ctx context.Context, fetches kgo.Fetches, add func(broker.Message, place)) error {
 	for _, fetch := range fetches {
 		for _, topic := range fetch.Topics {
 			if none := [16]byte{}; topic.TopicID != r.at.Topic && topic.TopicID != none && r.at.Topic != none {
 				return broker.ErrReopen
 			}
 			for _, p := range topic.Partitions {
-				if err := r.readPartition(p, add); err != nil {
+				if err := r.readPartition(ctx, p, add); err != nil {
 					return err
 				}
 			}
@@ -106,21 +101,28 @@ func (r *reader) read(fetches kgo.Fetches, add func(broker.Message, place)) erro
 	return nil
 }
 
-func (r *reader) readPartition(p kgo.FetchPartition, add func(broker.Message, place)) error {
+func (r *reader) readPartition(ctx context.Context, p kgo.FetchPartition, add func(broker.Message, place)) error {
 	for _, record := range p.Records {
 		if record.Offset < r.at.Offsets[p.Partition] { // the log was truncated
 			return broker.ErrReopen
 		}
-		r.at.Offsets[p.Partition] = record.Offset + 1
+		if record.LeaderEpoch > r.at.Epochs[p.Partition] {
+			if err := r.checkEpochs(ctx, map[int32]int32{p.Partition: record.LeaderEpoch}); err != nil {
+				return err
+			}
+		}
+		after := place{p.Partition, record.LeaderEpoch, record.Offset + 1, record.Timestamp.UnixMilli()}
+		r.at.advance(after)
 		if !record.Attrs.IsControl() {
-			add(message(record), place{p.Partition, record.Offset + 1})
+			add(message(record), after)
 		}
 	}
 	if large, ok := errors.AsType[*kgo.ErrDecompressTooLarge](p.Err); ok {
-		r.at.Offsets[p.Partition] = large.NextOffset
+		after := place{partition: p.Partition, epoch: large.Epoch, next: large.NextOffset}
+		r.at.advance(after)
 		r.client.SetOffsets(map[string]map[int32]kgo.EpochOffset{r.to.Topic: {p.Partition: {Epoch: large.Epoch, Offset: large.NextOffset}}})
 		reason := fmt.Sprintf("the batch with offsets %d to %d is too large after decompression (limit %d bytes)", large.Offset, large.NextOffset-1, maxBatchBytes)
-		add(broker.Message{ID: recordID(p.Partition, large.Offset), Invalid: reason}, place{p.Partition, large.NextOffset})
+		add(broker.Message{ID: recordID(p.Partition, large.Offset), Invalid: reason}, after)
 		return nil
 	}
 	_, lost := errors.AsType[*kgo.ErrDataLoss](p.Err)
@@ -139,11 +141,8 @@ func recordID(partition int32, offset int64) string {
 
 func message(r *kgo.Record) broker.Message {
 	m := broker.Message{ID: recordID(r.Partition, r.Offset), Key: r.Key, Time: r.Timestamp, Body: r.Value, Tombstone: r.Value == nil}
-	if len(r.Headers) > 0 {
-		m.Headers = make(map[string]string, len(r.Headers))
-	}
 	for _, h := range r.Headers {
-		m.Headers[h.Key] = string(h.Value)
+		m.Headers = append(m.Headers, broker.Header{Name: h.Key, Value: h.Value})
 	}
 	return m
 }
@@ -159,10 +158,19 @@ func (r *reader) Lag(ctx context.Context) (lag broker.Lag, err error) {
 	if t.id != r.at.Topic || len(t.end) != len(r.at.Offsets) {
 		return lag, broker.ErrReopen
 	}
+	if err := r.checkEpochs(ctx, t.epochs); err != nil {
+		return lag, err
+	}
+	high, err := offsets(r.admin.ListEndOffsets(ctx, r.to.Topic))
+	if err != nil {
+		return lag, classify(r.to.Topic, err)
+	}
+	lag.Warning = r.warning
 	for _, partition := range slices.Sorted(maps.Keys(t.end)) {
 		offset := r.at.Offsets[partition]
 		behind := max(0, t.end[partition]-max(offset, t.first[partition]))
 		lag.Total += behind
+		lag.Uncommitted += max(0, high[partition]-t.end[partition])
 		lag.Parts = append(lag.Parts, broker.PartLag{Name: strconv.Itoa(int(partition)), Lag: behind, Offset: offset})
 	}
 	r.commit()

@@ -1,8 +1,10 @@
 package kafka_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -18,13 +20,16 @@ import (
 
 // topic is a fake broker with the topic "t", and a source's stored position in it.
 type topic struct {
-	t        *testing.T
-	address  string
-	client   *kgo.Client
-	admin    *kadm.Client
-	start    string
-	position []byte
-	missed   int64
+	t         *testing.T
+	address   string
+	client    *kgo.Client
+	admin     *kadm.Client
+	start     string
+	position  []byte
+	previous  []byte
+	startTime time.Time
+	cluster   *kfake.Cluster
+	missed    int64
 }
 
 func newTopic(t *testing.T) *topic {
@@ -34,7 +39,7 @@ func newTopic(t *testing.T) *topic {
 		t.Fatal(err)
 	}
 	t.Cleanup(cluster.Close)
-	k := &topic{t: t, address: cluster.ListenAddrs()[0], start: "earliest"}
+	k := &topic{t: t, cluster: cluster, address: cluster.ListenAddrs()[0], start: "earliest"}
 	k.client = k.producer()
 	k.admin = kadm.NewClient(k.client)
 	return k
@@ -66,7 +71,7 @@ func (k *topic) settings() broker.Settings {
 }
 
 func (k *topic) open() (broker.Reader, error) {
-	r, err := kafka.Subscribe(k.t.Context(), k.settings(), broker.Subscription{Source: "s", Topic: "t", Start: k.start, Position: k.position})
+	r, err := kafka.Subscribe(k.t.Context(), k.settings(), broker.Subscription{Source: "s", Topic: "t", Start: k.start, Position: k.position, Previous: k.previous, StartTime: k.startTime})
 	if err == nil {
 		k.t.Cleanup(r.Close)
 	}
@@ -205,4 +210,67 @@ func TestARejectedRecordIsIdentified(t *testing.T) {
 		t.Errorf("%d records were confirmed: %v", n, err)
 	}
 	k.want("")
+}
+
+func TestAnInvalidStartKeepsThePosition(t *testing.T) {
+	k := newTopic(t)
+	k.send(k.client, 0, "old")
+	k.want("old")
+	for _, k.start = range []string{"group:typo", "2026-13-01"} {
+		k.send(k.client, 0, k.start)
+		k.previous, k.position = k.position, nil
+		if lag, err := k.want(k.start).Lag(t.Context()); err != nil || !strings.Contains(lag.Warning, "not moved") {
+			t.Errorf("the warning is %q: %v", lag.Warning, err)
+		}
+	}
+}
+
+func (k *topic) sendAt(at time.Time, value string) {
+	k.ok(k.client.ProduceSync(k.t.Context(), &kgo.Record{Value: []byte(value), Timestamp: at}).First())
+}
+
+func TestLatestMeansTheTimeOfTheRequest(t *testing.T) {
+	k := newTopic(t)
+	k.start, k.startTime = "latest", time.Now().Add(-time.Hour)
+	k.sendAt(k.startTime.Add(-time.Second), "before")
+	k.sendAt(k.startTime.Add(time.Second), "after")
+	k.want("after")
+
+	k.sendAt(time.Now().Add(24*time.Hour), "from a wrong clock")
+	k.startTime, k.position = time.Now(), nil
+	k.want()
+}
+
+// The fake cannot lose records, so the position claims that more were read.
+func TestReusedOffsetsAreRead(t *testing.T) {
+	for name, edits := range map[string][]string{
+		"truncated":                    {`"offsets":{"0":1}`, `"offsets":{"0":3}`},
+		"restored":                     {`"offsets":{"0":1},"epochs":{"0":0}`, `"offsets":{"0":3},"epochs":{"0":9}`},
+		"restored with the same epoch": {`"offsets":{"0":1},"epochs":{"0":0}`, `"offsets":{"0":9},"epochs":{"0":1}`},
+		"of an earlier release":        {`"epochs"`, `"unknown"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			k := newTopic(t)
+			k.sendAt(time.Now().Add(-time.Hour), "a")
+			if k.want("a"); !bytes.Contains(k.position, []byte(edits[0])) {
+				t.Fatalf("the position is %s", k.position)
+			}
+			k.position = bytes.Replace(k.position, []byte(edits[0]), []byte(edits[1]), 1)
+			k.cluster.ShufflePartitionLeaders()
+			k.send(k.client, 0, "b", "c", "d")
+			k.want("b", "c", "d")
+			k.cluster.ShufflePartitionLeaders()
+			k.want()
+		})
+	}
+}
+
+func TestSeedsThatDoNotRespondAreSkipped(t *testing.T) {
+	k := newTopic(t)
+	k.send(k.client, 0, "a")
+	frozen, err := net.Listen("tcp", "127.0.0.1:0")
+	k.ok(nil, err)
+	defer frozen.Close()
+	k.address = strings.Repeat(frozen.Addr().String()+",", 8) + k.address // in turn, they would outlast want
+	k.want("a")
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,6 +30,14 @@ const (
 	maxInterval  = 5 * time.Second
 )
 
+// receipt identifies a row. Its sequence number alone would not, because a table that was truncated,
+// restored or created again reuses the numbers.
+const receipt = `concat_ws(':', seq, hashtextextended(key::text, 0), hashtextextended(socket::text, 0),
+  hashtextextended(args::text, 0), hashtextextended(kwargs::text, 0), hashtextextended(options::text, 0))`
+
+// storedRows selects the rows with the sequence numbers in $1 and the receipts in $2.
+const storedRows = ` where seq = any($1::bigint[]) and ` + receipt + ` = any($2::text[])`
+
 // selectRows returns the oldest rows for the sockets in $1. It truncates a row that no call can hold.
 const selectRows = `
 with oldest as (
@@ -40,7 +49,7 @@ with oldest as (
   select *, sum(size) over (order by seq) - size as before from sized
 )
 select seq, left(key, 1000), socket, case when size > %[2]d then left(args, 65536) else args end,
-  case when size > %[2]d then left(kwargs, 65536) else kwargs end, left(options, 65536), size
+  case when size > %[2]d then left(kwargs, 65536) else kwargs end, left(options, 65536), size, ` + receipt + `
 from summed where before < %[3]d order by seq`
 
 type outbox struct {
@@ -57,6 +66,9 @@ func Subscribe(ctx context.Context, s broker.Settings, to broker.Subscription) (
 		return nil, err
 	}
 	dropNodeCredentials(config, s)
+	if config.ConnectTimeout == 0 && slices.ContainsFunc(config.Fallbacks, func(f *pgconn.FallbackConfig) bool { return f.Host != config.Host || f.Port != config.Port }) {
+		config.ConnectTimeout = broker.HostTimeout
+	}
 	o := &outbox{name: to.Topic, table: `"` + strings.Replace(strings.ReplaceAll(to.Topic, `"`, `""`), ".", `"."`, 1) + `"`}
 	if o.conn, err = pgconn.ConnectConfig(ctx, config); err != nil {
 		return nil, o.describe(err)
@@ -83,7 +95,7 @@ func (o *outbox) Fetch(ctx context.Context, r broker.Request) (batch broker.Batc
 		o.next = time.Now().Add(min(max(pollInterval, 4*time.Since(began)), maxInterval))
 	}
 	for _, row := range rows {
-		m := broker.Message{ID: string(row[0]), Receipt: string(row[0]), Key: row[1], Row: &broker.Row{Socket: string(row[2]), Args: row[3], Kwargs: row[4], Options: row[5]}}
+		m := broker.Message{ID: string(row[0]), Receipt: string(row[7]), Key: row[1], Row: &broker.Row{Socket: string(row[2]), Args: row[3], Kwargs: row[4], Options: row[5]}}
 		if size := number(row[6]); size > messages.MaxValue {
 			m.Invalid = fmt.Sprintf("the row is too large: %d bytes (limit %d)", size, messages.MaxValue)
 		}
@@ -93,11 +105,19 @@ func (o *outbox) Fetch(ctx context.Context, r broker.Request) (batch broker.Batc
 }
 
 func (o *outbox) Ack(ctx context.Context, stored []broker.Message) error {
-	numbers := make([]string, len(stored))
+	numbers, receipts := make([]string, len(stored)), make([]string, len(stored))
 	for i, m := range stored {
-		numbers[i] = m.Receipt
+		numbers[i], receipts[i] = m.ID, m.Receipt
 	}
-	_, err := o.query(ctx, "delete from "+o.table+" where seq = any($1::bigint[])", "{"+strings.Join(numbers, ",")+"}")
+	arrays := []string{"{" + strings.Join(numbers, ",") + "}", "{" + strings.Join(receipts, ",") + "}"}
+	deleted, err := o.query(ctx, "delete from "+o.table+storedRows+" returning 1", arrays...)
+	if err != nil || len(deleted) >= len(stored) {
+		return err
+	}
+	left, err := o.query(ctx, "select 1 from "+o.table+storedRows, arrays...) // a former reader may have deleted the others
+	if len(left) > 0 {
+		return fmt.Errorf("cannot delete %d rows from table %s; check its row security policies and triggers", len(left), o.name)
+	}
 	return err
 }
 
@@ -106,6 +126,12 @@ func (o *outbox) Lag(ctx context.Context) (lag broker.Lag, err error) {
 	for _, row := range rows {
 		lag.Total = number(row[2])
 		lag.Parts = append(lag.Parts, broker.PartLag{Name: string(row[0]), Lag: number(row[1])})
+	}
+	if err != nil || lag.Total > 0 {
+		return lag, err
+	}
+	if rows, err = o.query(ctx, "select 1 where row_security_active($1::text)", o.table); len(rows) > 0 {
+		lag.Warning = "the table appears to be empty, but row security may hide rows from the connection's role"
 	}
 	return lag, err
 }

@@ -4,6 +4,7 @@ package rabbitmq
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -17,6 +18,9 @@ import (
 
 // heartbeat determines how soon the broker redelivers the messages of a frozen node.
 const heartbeat = 5 * time.Second
+
+// frameSize is RabbitMQ's default limit for a frame, in bytes.
+const frameSize = 128 << 10
 
 // Check validates the settings of a connection.
 func Check(s broker.Settings) error {
@@ -32,7 +36,7 @@ func configure(s broker.Settings) (uri amqp.URI, config amqp.Config, err error) 
 	if uri, err = amqp.ParseURI(address); err != nil || strings.Contains(address, "?") { // some parameters name files on the node
 		return uri, config, errors.New("the variable URL must look like amqp://HOST:PORT/VHOST or amqps://HOST:PORT/VHOST, without parameters")
 	}
-	config = amqp.Config{Vhost: uri.Vhost, Heartbeat: heartbeat, Properties: amqp.Table{"connection_name": "flow"}}
+	config = amqp.Config{Vhost: uri.Vhost, Heartbeat: heartbeat, Locale: "en_US", FrameSize: frameSize, Properties: amqp.Table{"connection_name": "flow"}}
 	if config.TLSClientConfig, err = s.TLS(uri.Scheme == "amqps"); err != nil {
 		return uri, config, err
 	}
@@ -64,16 +68,34 @@ func open(ctx context.Context, settings broker.Settings) (*session, error) {
 		return nil, fmt.Errorf("cannot connect to RabbitMQ: %w", err)
 	}
 	defer s.watch(ctx)()
-	config.Dial = func(string, string) (net.Conn, error) { return s.socket, nil }
-	if s.conn, err = amqp.DialConfig(uri.String(), config); err == nil {
-		s.channel, err = s.conn.Channel()
+	transport := s.socket
+	if config.TLSClientConfig != nil {
+		config.TLSClientConfig.ServerName = uri.Host
+		secure := tls.Client(s.socket, config.TLSClientConfig)
+		transport, err = secure, secure.HandshakeContext(ctx)
+	}
+	if err == nil {
+		s.conn, err = amqp.Open(newHeaderMover(transport), config)
+	}
+	if err == nil {
+		err = s.openChannel()
 	}
 	if err != nil {
 		_ = s.socket.Close()
 		return nil, fmt.Errorf("cannot connect to RabbitMQ: %w", err)
 	}
-	s.closed = s.channel.NotifyClose(make(chan *amqp.Error, 1))
 	return s, nil
+}
+
+// openChannel replaces the channel.
+func (s *session) openChannel() (err error) {
+	if s.channel != nil {
+		_ = s.channel.Close() // the broker may have closed it
+	}
+	if s.channel, err = s.conn.Channel(); err == nil {
+		s.closed = s.channel.NotifyClose(make(chan *amqp.Error, 1))
+	}
+	return err
 }
 
 // watch closes the socket if ctx is done before stop is called. The library has no other way to

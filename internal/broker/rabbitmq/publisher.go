@@ -75,7 +75,7 @@ func (p publisher) publish(ctx context.Context, topic string, all []broker.Outgo
 		for range len(p.returned) { // the broker returns a message before it confirms it
 			returned[(<-p.returned).MessageId] = true
 		}
-		if returned[all[i].ID] {
+		if returned[messageID(all[i])] {
 			return i, broker.Errorf(broker.ErrNoTopic, "RabbitMQ has no queue for the message to %s", topic)
 		}
 	}
@@ -85,17 +85,16 @@ func (p publisher) publish(ctx context.Context, topic string, all []broker.Outgo
 func (p publisher) send(ctx context.Context, topic string, m broker.Outgoing) (*amqp.DeferredConfirmation, error) {
 	exchange, key := "", topic
 	if name, ok := strings.CutPrefix(topic, "exchange:"); ok {
-		exchange, key = name, m.Key
+		exchange, key = name, string(m.Key)
 	}
-	headers, longest := amqp.Table{}, max(len(exchange), len(key))
-	for name, value := range m.Headers {
-		headers[name], longest = value, max(longest, len(name))
+	if longest := max(len(exchange), len(key)); longest > maxName {
+		return nil, broker.Errorf(broker.ErrRejected, "the topic or the key is too long: %d bytes (limit %d)", longest, maxName)
 	}
-	if longest > maxName {
-		return nil, broker.Errorf(broker.ErrRejected, "a topic, key or header name is too long: %d bytes (limit %d)", longest, maxName)
+	content, err := publishing(m, p.conn.Config.FrameSize)
+	if err != nil {
+		return nil, err
 	}
-	confirmation, err := p.channel.PublishWithDeferredConfirmWithContext(ctx, exchange, key, true, false,
-		amqp.Publishing{MessageId: m.ID, Headers: headers, Body: m.Body, DeliveryMode: amqp.Persistent})
+	confirmation, err := p.channel.PublishWithDeferredConfirmWithContext(ctx, exchange, key, true, false, content)
 	if err != nil {
 		return nil, p.cause(err)
 	}

@@ -2,7 +2,6 @@ package rabbitmq
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -24,20 +23,45 @@ type reader struct {
 	queue      string
 	deliveries <-chan amqp.Delivery // nil while there is no consumer
 	last       uint64               // the delivery tag of the last message
+	stream     *cursor              // nil once the queue is known not to be a stream
 }
 
 // Subscribe opens a reader. It starts to consume at the first Fetch.
 func Subscribe(ctx context.Context, settings broker.Settings, to broker.Subscription) (broker.Reader, error) {
+	stream := &cursor{onlyNew: to.StartTime.IsZero()}
+	if to.Position != nil {
+		if err := json.Unmarshal(to.Position, &stream.position); err != nil {
+			return nil, err
+		}
+	}
 	s, err := open(ctx, settings)
 	if err != nil {
 		return nil, err
 	}
-	defer s.watch(ctx)()
-	if err := s.channel.Qos(prefetch, 0, false); err != nil {
-		s.Close()
-		return nil, err
+	return &reader{session: s, queue: to.Topic, stream: stream}, nil
+}
+
+// consume starts a consumer. AMQP does not report a queue's type, but a queue that is not a stream
+// rejects or ignores an offset.
+func (r *reader) consume() (err error) {
+	var arguments amqp.Table
+	if r.stream != nil {
+		arguments = amqp.Table{streamOffset: r.stream.start()}
 	}
-	return &reader{session: s, queue: to.Topic}, nil
+	if r.stream != nil || r.channel.IsClosed() {
+		err = r.openChannel()
+	}
+	if err == nil {
+		err = r.channel.Qos(prefetch, 0, false)
+	}
+	if err == nil {
+		r.deliveries, err = r.channel.Consume(r.queue, consumerTag, false, false, false, false, arguments)
+	}
+	if r.stream != nil && hasCode(err, amqp.PreconditionFailed) {
+		r.stream = nil
+		return r.consume()
+	}
+	return r.classify(err)
 }
 
 func (r *reader) Fetch(ctx context.Context, request broker.Request) (batch broker.Batch, err error) {
@@ -45,27 +69,51 @@ func (r *reader) Fetch(ctx context.Context, request broker.Request) (batch broke
 	if request.Limit == 0 {
 		return r.cancel()
 	}
-	if r.deliveries == nil {
-		if r.deliveries, err = r.channel.Consume(r.queue, consumerTag, false, false, false, false, nil); err != nil {
-			return batch, r.classify(err)
-		}
-	}
 	timer := time.NewTimer(pollTime)
 	defer timer.Stop()
-	for len(batch.Messages) < min(request.Limit, prefetch) {
+	var positions []position // in a stream, after each message
+	for waiting := true; waiting && len(batch.Messages) < min(request.Limit, prefetch); {
+		if r.deliveries == nil {
+			if err := r.consume(); err != nil {
+				return broker.Batch{}, err
+			}
+		}
 		select {
 		case d, ok := <-r.deliveries:
 			if !ok {
 				return broker.Batch{}, r.cause(fmt.Errorf("the broker has stopped delivering queue %s", r.queue))
 			}
-			if batch.Messages = append(batch.Messages, r.message(d)); len(batch.Messages) == 1 {
+			m, next := r.receive(d)
+			if next == seek {
+				r.deliveries = nil
+			}
+			if next != deliver {
+				continue
+			}
+			if batch.Messages = append(batch.Messages, m); len(batch.Messages) == 1 {
 				timer.Reset(gatherTime)
 			}
+			if r.stream != nil {
+				positions = append(positions, r.stream.position)
+			}
 		case <-timer.C:
-			return batch, nil
+			waiting = false
 		}
 	}
+	if r.stream != nil && len(positions) > 0 {
+		batch.Position = func(n int) []byte { return positions[n-1].encode() }
+		batch.Missed, r.stream.missed = r.stream.missed, 0
+	}
 	return batch, nil
+}
+
+func (r *reader) receive(d amqp.Delivery) (broker.Message, action) {
+	m, offset := message(d)
+	if r.last = d.DeliveryTag; offset < 0 || r.stream == nil {
+		r.stream = nil
+		return m, deliver
+	}
+	return m, r.stream.receive(markOf(m, offset))
 }
 
 // cancel stops the consumer, and returns the messages that were on their way. Holding them would
@@ -78,38 +126,14 @@ func (r *reader) cancel() (batch broker.Batch, err error) {
 		return batch, r.cause(err)
 	}
 	for d := range r.deliveries {
-		batch.Messages = append(batch.Messages, r.message(d))
+		if m, offset := message(d); offset < 0 || r.stream == nil {
+			batch.Messages, r.last, r.stream = append(batch.Messages, m), d.DeliveryTag, nil
+		}
 	}
-	r.deliveries = nil
-	return batch, nil
-}
-
-func (r *reader) message(d amqp.Delivery) broker.Message {
-	r.last = d.DeliveryTag
-	m := broker.Message{ID: d.MessageId, Time: d.Timestamp, Body: d.Body, Repeated: d.Redelivered, Headers: map[string]string{}}
-	if d.MessageId != "" { // some producers give all their messages the same ID
-		m.Identity = fmt.Sprintf("%x %s", sha256.Sum256(d.Body), d.MessageId)
+	if r.deliveries = nil; r.stream != nil { // its messages can be read again
+		err = r.openChannel()
 	}
-	if d.RoutingKey != "" {
-		m.Key = []byte(d.RoutingKey)
-	}
-	for name, value := range d.Headers {
-		m.Headers[name] = headerText(value)
-	}
-	return m
-}
-
-func headerText(value any) string {
-	switch v := value.(type) {
-	case string:
-		return v
-	case []byte:
-		return string(v)
-	}
-	if text, err := json.Marshal(value); err == nil {
-		return string(text)
-	}
-	return fmt.Sprint(value)
+	return batch, err
 }
 
 func (r *reader) Ack(ctx context.Context, _ []broker.Message) error {
@@ -125,6 +149,9 @@ func (r *reader) Lag(ctx context.Context) (broker.Lag, error) {
 	queue, err := r.channel.QueueDeclarePassive(r.queue, false, false, false, false, nil)
 	if err != nil {
 		return broker.Lag{}, r.classify(err)
+	}
+	if r.stream != nil {
+		return broker.Lag{Total: r.stream.lag(int64(queue.Messages)), Warning: r.stream.warning}, nil
 	}
 	return broker.Lag{Total: int64(queue.Messages)}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
@@ -79,7 +80,15 @@ func (c *client) find(ctx context.Context, queue string) error {
 		return nil
 	}
 	c.queue, c.url = queue, ""
-	found, err := c.api.GetQueueUrl(ctx, &sqs.GetQueueUrlInput{QueueName: &queue})
+	a := parseAddress(queue)
+	if region := c.api.Options().Region; a.region != "" && a.region != region {
+		return broker.Errorf(broker.ErrNoTopic, "queue %s is in %s, but the connection's REGION is %s", a.name, a.region, region)
+	}
+	request := &sqs.GetQueueUrlInput{QueueName: &a.name}
+	if a.account != "" {
+		request.QueueOwnerAWSAccountId = &a.account
+	}
+	found, err := c.api.GetQueueUrl(ctx, request)
 	if err == nil {
 		c.url = aws.ToString(found.QueueUrl)
 	}
@@ -116,13 +125,21 @@ func (c *client) Publish(ctx context.Context, queue string, all []broker.Outgoin
 	if err := c.find(ctx, queue); err != nil {
 		return 0, err
 	}
+	fifo := strings.HasSuffix(parseAddress(queue).name, ".fifo")
 	for i, m := range all {
-		request := &sqs.SendMessageInput{QueueUrl: &c.url, MessageBody: aws.String(string(m.Body)), MessageAttributes: map[string]types.MessageAttributeValue{}}
-		for name, value := range m.Headers {
-			request.MessageAttributes[name] = types.MessageAttributeValue{DataType: aws.String("String"), StringValue: &value}
+		if !utf8.Valid(m.Body) || fifo && !utf8.Valid(m.Key) { // the client would replace the invalid bytes
+			return i, broker.Errorf(broker.ErrRejected, "SQS accepts only text as a body or a key; encode binary data, for example with base64")
 		}
-		if strings.HasSuffix(queue, ".fifo") {
-			request.MessageGroupId, request.MessageDeduplicationId = aws.String(cmp.Or(m.Key, defaultGroup)), &m.ID
+		request := &sqs.SendMessageInput{QueueUrl: &c.url, MessageBody: aws.String(string(m.Body)), MessageAttributes: map[string]types.MessageAttributeValue{}}
+		for _, h := range m.Headers {
+			value := types.MessageAttributeValue{DataType: aws.String("String"), StringValue: aws.String(string(h.Value))}
+			if h.Binary {
+				value = types.MessageAttributeValue{DataType: aws.String("Binary"), BinaryValue: h.Value}
+			}
+			request.MessageAttributes[h.Name] = value
+		}
+		if fifo {
+			request.MessageGroupId, request.MessageDeduplicationId = aws.String(cmp.Or(string(m.Key), defaultGroup)), &m.ID
 		}
 		if _, err := c.api.SendMessage(ctx, request); err != nil {
 			return i, c.classify(err)

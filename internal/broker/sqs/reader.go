@@ -2,7 +2,6 @@ package sqs
 
 import (
 	"context"
-	"encoding/base64"
 	"fmt"
 	"strconv"
 	"time"
@@ -56,7 +55,7 @@ func (r reader) Fetch(ctx context.Context, request broker.Request) (batch broker
 
 func message(from types.Message) broker.Message {
 	id := aws.ToString(from.MessageId)
-	m := broker.Message{ID: id, Identity: id, Body: []byte(aws.ToString(from.Body)), Receipt: aws.ToString(from.ReceiptHandle), Headers: map[string]string{}}
+	m := broker.Message{ID: id, Identity: id, Body: []byte(aws.ToString(from.Body)), Receipt: aws.ToString(from.ReceiptHandle)}
 	if group := from.Attributes[string(types.MessageSystemAttributeNameMessageGroupId)]; group != "" {
 		m.Key = []byte(group)
 	}
@@ -64,8 +63,13 @@ func message(from types.Message) broker.Message {
 		m.Time = time.UnixMilli(sent)
 	}
 	for name, value := range from.MessageAttributes {
-		m.Headers[name] = aws.ToString(value.StringValue) + base64.StdEncoding.EncodeToString(value.BinaryValue) // only one is set
+		h := broker.Header{Name: name, Value: value.BinaryValue, Binary: value.StringValue == nil}
+		if !h.Binary {
+			h.Value = []byte(*value.StringValue)
+		}
+		m.Headers = append(m.Headers, h)
 	}
+	broker.SortHeaders(m.Headers)
 	return m
 }
 

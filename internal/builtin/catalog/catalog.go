@@ -36,8 +36,19 @@ func Commit(source string) string { return source + "/1" }
 
 // Functions returns the functions of a source, or nil if there is no such source. A parameter's
 // default is JSON.
-func Functions(source string) []*messages.Function {
+func Functions(source string) []*messages.Function { return FunctionsAt(source, messages.FeatureLevel) }
+
+// FunctionsAt is like Functions, but omits what some nodes lack at a feature level.
+func FunctionsAt(source string, level uint32) []*messages.Function {
 	functions := OriginalFunctions(source)
+	switch {
+	case level < messages.LevelConnectionChecks:
+		return functions
+	case level >= messages.LevelBrokers && source == Kafka:
+		functions[0].Parameters = append(functions[0].Parameters, optional("tombstone", "boolean", "false"))
+	case level >= messages.LevelBrokers && source == RabbitMQ:
+		functions[0].Parameters = append(functions[0].Parameters, optional("properties", "object", "{}"))
+	}
 	switch source {
 	case HTTP:
 		functions[0].Doc += " With paginate, the body is the list of the items of all pages."
@@ -113,6 +124,9 @@ func optional(name, types, otherwise string) *messages.Parameter {
 
 // FilesNeedAdmin is the reason why other users cannot have a files connection.
 const FilesNeedAdmin = "only admins can create or change a files connection, because it reads and writes a node's disk"
+
+// Publishes reports whether a source is a broker, which reads the blobs in all arguments.
+func Publishes(source string) bool { return source == Kafka || source == RabbitMQ || source == SQS }
 
 // ReadsBlobs reports whether a call reads the data of the blobs in one of its named arguments. The other
 // arguments only pass handles on.

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/calls"
 	"github.com/elasticcode/flow/internal/partition/gates"
 	"github.com/elasticcode/flow/internal/partition/queues"
+	"github.com/elasticcode/flow/internal/partition/state/gate"
 	"github.com/elasticcode/flow/internal/partition/state/queue"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
@@ -57,7 +59,7 @@ func store(ctx *apply.Context, item *messages.IngestItem, report func(outcome)) 
 	k := target(ctx, item)
 	letter := cmp.Or(messages.CallIDFrom(item.Letter), idOf(item))
 	switch {
-	case calls.Known(ctx, letter):
+	case calls.Known(ctx, letter), len(item.Former) > 0 && ctx.Partition.Level >= messages.LevelBrokers && calls.Known(ctx, messages.CallIDFrom(item.Former)):
 		report(duplicate)
 	case item.Batch != nil && k != nil:
 		calls.IngestBatch(ctx, k, item.Batch, func(valid bool) { report(outcomeOf(valid)) })
@@ -108,4 +110,12 @@ func reject(ctx *apply.Context, item *messages.IngestItem, id messages.CallID, r
 		Arguments: cmp.Or(c.GetArguments(), p.GetArguments(), &messages.Arguments{}), Priority: c.GetPriority(), RoutingKey: p.GetRoutingKey(),
 	}, item.Origin+": "+reason)
 	return deadLetter
+}
+
+// RowLetter returns the newest dead letter for a messages.RowLetterID as a call, or nil.
+func RowLetter(view kv.View, id messages.CallID) *messages.Call {
+	if a, ok := gate.Newest(view, id); ok && a.State == messages.ArrivalState_ARRIVAL_DEAD {
+		return gate.UnjoinedCall(a)
+	}
+	return nil
 }

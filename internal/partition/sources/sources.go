@@ -12,9 +12,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/partition/apply"
-	"github.com/elasticcode/flow/internal/partition/calls"
 	"github.com/elasticcode/flow/internal/partition/state/codec"
-	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
@@ -168,16 +166,4 @@ func checkTargets(ctx *apply.Context, items []*messages.IngestItem) *messages.Er
 		}
 	}
 	return nil
-}
-
-// Pressure returns those of the given sockets for which a source must wait, or keep waiting. A socket
-// that accepts no calls counts as saturated.
-func Pressure(view kv.View, ids []string) (all []*messages.Pressure) {
-	for _, id := range ids {
-		k, ok := socket.Load(view, id, nil)
-		if saturated := !ok || k.Stage != socket.Open || calls.Saturated(k); saturated || calls.HalfSaturated(k) {
-			all = append(all, &messages.Pressure{Socket: id, Saturated: saturated})
-		}
-	}
-	return all
 }

@@ -147,3 +147,13 @@ func TestMessagesForAnotherPartitionAreForwarded(t *testing.T) {
 	w.Is("two", messages.CallState_QUEUED)
 	w.WantDead("the target was deleted", "the target was deleted")
 }
+
+func TestAMessageFromBeforeTheUpgradeIsADuplicate(t *testing.T) {
+	w := world(t)
+	before, after := call(EnqueueOf("A", "old")), call(EnqueueOf("A", "new"))
+	after.Former = before.Call.Id
+	w.Do(next(w, before))
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelBrokers})
+	w.Do(next(w, after))
+	wantCounts(w, &messages.SourceCounts{Calls: 1, Duplicates: 1})
+}

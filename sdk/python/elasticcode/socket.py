@@ -237,7 +237,7 @@ class Socket(Sockets, Generic[P, R]):
             request["order"] = list(k)
         return request, None
 
-    def _row(self, a: Sequence[Any], k: Mapping[str, Any]) -> dict[str, str]:
+    def _row(self, a: Sequence[Any], k: Mapping[str, Any]) -> _transactions.Row:
         """Returns the columns of a call in the outbox table."""
         self._check(a, k)
         return _transactions.row({"socket": self.name, **self._options, **({"policy": self._policy} if self._policy else {})}, a, k)
@@ -472,7 +472,7 @@ class MethodSocket(Socket):  # type: ignore[type-arg]
     def _request(self, a: Sequence[Any], k: Mapping[str, Any]) -> tuple[dict[str, Any], str | None]:
         return super()._request((self._actor_id, *a), k)
 
-    def _row(self, a: Sequence[Any], k: Mapping[str, Any]) -> dict[str, str]:
+    def _row(self, a: Sequence[Any], k: Mapping[str, Any]) -> _transactions.Row:
         return super()._row((self._actor_id, *a), k)
 
     def _submit_all(self, elements: list[Any]) -> list[Result[Any]]:

@@ -70,6 +70,20 @@ func Find(view kv.View, id messages.CallID) (*messages.Arrival, bool) {
 	return Get(view, r.Uint64()), true
 }
 
+// Newest returns the newest arrival whose ID differs from id only in its index.
+func Newest(view kv.View, id messages.CallID) (*messages.Arrival, bool) {
+	var newest []byte
+	for _, seq := range view.Scan(idKey(id.At(0)), append(idKey(id.At(1<<16-1)), 0)) {
+		if bytes.Compare(seq, newest) > 0 {
+			newest = bytes.Clone(seq)
+		}
+	}
+	if newest == nil {
+		return nil, false
+	}
+	return Get(view, binary.BigEndian.Uint64(newest)), true
+}
+
 // Get gives the arrival at a place.
 func Get(view kv.View, seq uint64) *messages.Arrival {
 	value, ok := view.Get(arrivalKey(seq))

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import base64
+import hashlib
 import inspect
 import json
 import time
 import uuid
 from collections.abc import AsyncIterator, Generator, Mapping, Sequence
-from typing import Any, TypeVar
+from datetime import timedelta
+from typing import Any, NamedTuple, TypeVar
 
 from .. import _worker
 from .._background._group import Group
@@ -16,7 +19,7 @@ from .._durable import _scope
 from .._results._keys import find_call
 from .._results._notebook import LiveTree
 from .._transport import _client, _editions, _encoding, _policy
-from ..errors import NotFound, Refused, Timeout
+from ..errors import FlowError, NotFound, Refused, Timeout
 from ..result import Result
 
 R = TypeVar("R")
@@ -36,11 +39,19 @@ _INSERT = "insert into flow_outbox (key, socket, args, kwargs, options) values (
 _WITH_PERCENT = _INSERT.format(*(f"%({column})s" for column in _COLUMNS))
 _WITH_COLON = _INSERT.format(*(f":{column}" for column in _COLUMNS))
 _MAX_KEY = 256  # bytes
+_MAX_ROW = 64 << 20  # bytes of JSON
+_MAX_COMPARED = 1 << 20  # larger arguments are compared only by their digest
 _FIRST_PAUSE, _LAST_PAUSE = 0.02, 1.0  # seconds between searches for the call
 
 
-def row(fields: Mapping[str, Any], a: Sequence[Any], k: Mapping[str, Any]) -> dict[str, str]:
-    """Returns the columns for a call. fields are those of its request."""
+class Row(NamedTuple):
+    columns: dict[str, str]
+    lookup: dict[str, Any]  # the API's OutboxRow, without its age
+    size: int
+
+
+def row(fields: Mapping[str, Any], a: Sequence[Any], k: Mapping[str, Any]) -> Row:
+    """Returns the row for a call. fields are those of its request."""
     if _scope.current.get() is not None:
         raise Refused("transaction= cannot be used in an actor's method or a durable function; use submit(), which sends the call exactly once")
     options = dict(fields)
@@ -55,11 +66,18 @@ def row(fields: Mapping[str, Any], a: Sequence[Any], k: Mapping[str, Any]) -> di
     edition = _editions.cached(socket) or 2
     omits_unset = (lambda: True) if edition >= 3 else None
     uploads: dict[str, Any] = {}
-    args = ",".join(_encoding.encode(value, request=uploads, edition=edition, omits_unset=omits_unset) for value in a)
-    kwargs = ",".join(f"{json.dumps(name)}:{_encoding.encode(value, request=uploads, edition=edition, omits_unset=omits_unset)}" for name, value in k.items())
+    positional = [_encoding.encode(value, request=uploads, edition=edition, omits_unset=omits_unset) for value in a]
+    named = {name: _encoding.encode(value, request=uploads, edition=edition, omits_unset=omits_unset) for name, value in k.items()}
     if uploads:
         raise Refused("a call with transaction= cannot have files or large binary values as arguments; store the data yourself, and pass its location")
-    return {"key": key, "socket": socket, "args": f"[{args}]", "kwargs": f"{{{kwargs}}}", "options": json.dumps(options)}
+    args = "[" + ",".join(positional) + "]"
+    kwargs = "{" + ",".join(f"{json.dumps(name)}:{value}" for name, value in named.items()) + "}"
+    columns = {"key": key, "socket": socket, "args": args, "kwargs": kwargs, "options": json.dumps(options)}
+    content = (args + kwargs).encode()
+    lookup = {"socket": socket, "digest": base64.b64encode(hashlib.sha256(content).digest()[:16]).decode()}
+    if fields.get("key"):  # no other call has a random key
+        lookup["call"] = {"positional": positional, "named": named, "order": list(named)} if len(content) <= _MAX_COMPARED else {}
+    return Row(columns, lookup, len(content) + len(columns["options"]))
 
 
 def _is_sqlalchemy(connection: Any) -> bool:
@@ -83,39 +101,55 @@ def _statement(connection: Any) -> Any:
     return text(_WITH_COLON)
 
 
-def insert(connection: Any, values: dict[str, str]) -> Result[Any]:
+def insert(connection: Any, row: Row) -> Result[Any]:
     _check(connection)
     if _is_async(connection):
         raise Refused("this connection is asynchronous; write `await ….aenqueue(…)`")
     if _is_sqlalchemy(connection):
-        connection.execute(_statement(connection), values)
+        connection.execute(_statement(connection), row.columns)
     else:
         with connection.cursor() as cursor:
-            cursor.execute(_statement(connection), values)
-    return Promised(values["key"], values["socket"])
+            cursor.execute(_statement(connection), row.columns)
+    return Promised(row)
 
 
-async def ainsert(connection: Any, values: dict[str, str]) -> Result[Any]:
+async def ainsert(connection: Any, row: Row) -> Result[Any]:
     _check(connection)
     if not _is_async(connection):
         raise Refused("aenqueue() needs an asynchronous connection or session; with this one, use enqueue()")
-    await connection.execute(_statement(connection), values)
-    return Promised(values["key"], values["socket"])
+    await connection.execute(_statement(connection), row.columns)
+    return Promised(row)
 
 
 class Promised(Result[R]):
-    """The Result of a row. It waits until a source has created the call, which never happens after a rollback."""
+    """The Result of a row. It waits until a source has created the call or rejected the row, which never happens after a rollback."""
 
-    def __init__(self, key: str, socket: str) -> None:
-        self._key, self._socket = key, socket
+    def __init__(self, row: Row) -> None:
+        self._key, self._socket = row.columns["key"], row.columns["socket"]
+        self._lookup, self._inserted = row.lookup, time.time()
         self._found: Group | None = None
+        self._rejection = Refused(f"the outbox row is too large: {row.size} bytes (limit {_MAX_ROW})") if row.size > _MAX_ROW else None
+
+    def _find(self) -> str:
+        age = int(1000 * (time.time() - self._inserted))
+        try:
+            return find_call(_client.current(), self._key, self._socket, row={**self._lookup, "age": age})
+        except Refused as error:
+            if 'unknown field "row"' not in str(error):  # an older node reports this only in its message
+                raise
+        return find_call(_client.current(), self._key, self._socket)
 
     def _look(self) -> bool:
-        if self._found is None:
+        """Reports whether the row has a call or was rejected."""
+        if self._found is None and self._rejection is None:
             try:
-                self._found = Group(None, find_call(_client.current(), self._key, self._socket))
+                self._found = Group(None, self._find())
             except NotFound:
                 return False
+            except Refused as error:
+                if error._kind not in ("INVALID", "CONFLICT"):
+                    raise
+                self._rejection = error
         return True
 
     def _appear(self, timeout: float | None = None) -> Group:
@@ -126,6 +160,8 @@ class Promised(Result[R]):
             with _worker.lent_cpu(blocks=True):
                 time.sleep(max(0.0, min(pause, until - time.monotonic())))
             pause = min(2 * pause, _LAST_PAUSE)
+        if self._rejection is not None:
+            raise self._rejection
         assert self._found is not None
         return self._found
 
@@ -148,7 +184,15 @@ class Promised(Result[R]):
         super()._wait(None if timeout is None else max(timeout - (time.monotonic() - began), 0.001), moving)
 
     def done(self) -> bool:
-        return self._look() and super().done()
+        return self._look() and (self._rejection is not None or super().done())
+
+    def exception(self, timeout: float | str | timedelta | None = None) -> FlowError | None:
+        try:
+            return super().exception(timeout)
+        except Refused as error:
+            if error is not self._rejection:
+                raise
+            return error
 
     def __await__(self) -> Generator[Any, None, R]:
         yield from self._appear_async().__await__()

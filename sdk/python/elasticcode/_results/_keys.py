@@ -11,8 +11,8 @@ from ..errors import NotFound, Refused
 from ._handle import forbid_in_durable
 
 
-def find_call(network: _client.Network, key: str, socket: Any) -> str:
-    """Returns the ID of the call with an idempotency key."""
+def find_call(network: _client.Network, key: str, socket: Any, **fields: Any) -> str:
+    """Returns the ID of the call with an idempotency key. fields are added to the request."""
     forbid_in_durable()
     if not key:
         raise Refused("the key must not be empty")
@@ -20,7 +20,7 @@ def find_call(network: _client.Network, key: str, socket: Any) -> str:
     for _, group, index in mux.unsent(threading.get_ident()):  # this thread may have just submitted the call
         mux.wait_accepted(group, index)
     name = socket if socket is None or isinstance(socket, str) else getattr(socket, "name", None) or f"{socket.__module__}.{socket.__qualname__}"
-    found = network.ask("Tasks/FindCalls", {"key": key}).get("calls", ())
+    found = network.ask("Tasks/FindCalls", {"key": key, **fields}).get("calls", ())
     # On an older network, a call with a policy is a workflow, which has no socket.
     calls = [call for call in found if name in (None, call.get("name"))] or [call for call in found if call.get("isWorkflow")]
     if not calls:

@@ -1,0 +1,45 @@
+package calls
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// rowAgeMargin allows for the request's latency, and for the difference between the nodes' clocks.
+const rowAgeMargin = 2 * time.Second
+
+// checkRow returns the reason why an outbox row cannot become a call, or nil. found contains the calls
+// that have its key.
+func (s *Service) checkRow(ctx context.Context, key string, row *messages.OutboxRow, found []*messages.Call) error {
+	inserted := time.Now().Add(-time.Duration(row.Age)*time.Millisecond - rowAgeMargin)
+	var to *target.Socket
+	if err := s.reads.View(ctx, func(view kv.View, _ uint64) error { to = target.Read(view, row.Socket); return nil }); err != nil || to == nil {
+		return err
+	}
+	if at := slices.IndexFunc(found, func(c *messages.Call) bool { return c.Socket == to.ID }); at >= 0 {
+		// The row may still be in its table, so the dead letter could come too late.
+		if content := found[at].Content; row.Call != nil && !bytes.Equal(content, row.Digest) && !to.HasContent(row.Call, content) {
+			return messages.Errorf(messages.Conflict, "call", "socket "+to.Name, "the idempotency key was already used with other arguments")
+		}
+		return nil
+	}
+	query := &messages.KeyQuery{Id: messages.RowLetterID(to.Name, key, row.Digest, to.Partition).Bytes(), RowLetters: true}
+	response, err := s.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(to.Partition), Query: &messages.QueryRequest_Key{Key: query}})
+	letter := response.GetCall()
+	if err != nil || letter == nil || letter.Received < inserted.UnixMicro() {
+		return err
+	}
+	sight, err := s.guard.Sight(ctx)
+	if err != nil || !guard.InSight(sight, letter) {
+		return err
+	}
+	return messages.Errorf(messages.Invalid, "call", "socket "+to.Name, "%s", letter.Error.GetMessage()).
+		WithHint("flowcli dead show %s", messages.CallIDFrom(letter.Id))
+}
