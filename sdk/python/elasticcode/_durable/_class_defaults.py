@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from .._values._rejection import Rejected
 from .._values._writer import SCALARS
 from ._draft import MAX_STATE, Draft
 
@@ -41,7 +40,7 @@ class ClassDefaults:
                 if self._is_storable(name, value, draft) and (copy := deepcopy(value)) is not value:
                     self._copies[name] = value, copy, draft.data
                     return True
-        except (Rejected, TypeError):  # such as a lock or a client
+        except Exception:  # a lock, a client or a lazy proxy can fail in any way
             pass
         _shared[self._cls, name] = value
         return False
