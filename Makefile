@@ -58,6 +58,7 @@ lint: ## run gofmt, vet, golangci-lint, ruff, mypy and tsc
 
 generate: ## regenerate the Go code of messages/*.proto and the web UI's types
 	cd tools && $(GO) run ./genproto
+	$(GO) run ./internal/gosdk/pack
 	$(GO) run ./ui/types
 	$(GO) test -run '^TestPackagesHaveTheVersion$$' . -set-version
 	python3 -B sdk/python/build/reference.py

@@ -86,6 +86,8 @@ func rules() map[string][]string {
 		"internal/yamlpaste": {"messages"},
 		// pydef is the only parser of signatures and annotations in Go.
 		"internal/pydef": {"messages"},
+		// gosdk has the Go SDK as files, and builds programs with it.
+		"internal/gosdk": {"messages"},
 		// testports reserves ports for the nodes and servers that tests start.
 		"internal/testports": nil,
 	}
@@ -125,6 +127,9 @@ func rules() map[string][]string {
 	}
 	for _, user := range []string{"internal/node", "internal/sink", "sim"} {
 		r[user] = slices.Concat(r[user], []string{"internal/testports"})
+	}
+	for _, user := range []string{"internal/source", "internal/worker", "cmd/flowcli", "cmd/bench", "sim"} {
+		r[user] = slices.Concat(r[user], []string{"internal/gosdk"})
 	}
 	return r
 }

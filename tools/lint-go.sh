@@ -33,10 +33,21 @@ lint --build-tags $tags ./...
 if lint --build-tags $tags --new-from-rev= --uniq-by-line=false ./... | grep '(govet)$'; then status=1; fi
 checked "$(files -tags $tags ./...)"
 
-cd tools
-lint ./...
-checked "$(files ./...)"
-cd ..
+for module in tools sdk/go sdk/conformance/go examples/orders; do
+  cd $module
+  lint ./...
+  checked "$(files ./...)"
+  cd "$root"
+done
+
+# The Go SDK's client also runs on Windows. Its files are named, as below.
+cd sdk/go
+for package in ./internal/{api,wire}; do
+  names=$(GOOS=windows files $package | grep -v _test.go$)
+  lint --disable unused ${names//sdk\/go\//}
+  checked "$names"
+done
+cd "$root"
 
 # The other configurations replace files. Compiling every dependency for each would take minutes, so
 # a package's files are named instead. Go then ignores their constraints, and uses Linux's dependencies.

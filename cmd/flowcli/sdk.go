@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/cmd/flowcli/declarations"
+	"github.com/elasticcode/flow/internal/gosdk"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sdk/python"
 	"github.com/elasticcode/flow/sdk/typescript"
@@ -17,7 +18,7 @@ import (
 
 // newSDK returns the command that exports client libraries.
 func newSDK(c *cli) *cobra.Command {
-	sdk := &cobra.Command{Use: "sdk", Short: "Export the Python and TypeScript SDKs for calling functions", Args: noArguments}
+	sdk := &cobra.Command{Use: "sdk", Short: "Export the SDKs for Python, TypeScript and Go", Args: noArguments}
 	sdk.AddCommand(&cobra.Command{
 		Use:   "python [DIRECTORY]",
 		Short: "Export the elasticcode Python package for installation with pip",
@@ -40,6 +41,20 @@ module and with require.`,
 		Example: "flowcli sdk typescript\nnpm install \"$(flowcli sdk typescript)\"",
 		Args:    atMostOne,
 		RunE:    c.exportPackage(typescript.Tarball, "npm install"),
+	}, &cobra.Command{
+		Use:   "go [DIRECTORY]",
+		Short: "Add the Go SDK to a Go module",
+		Long: `Write this release's packages flow and flowtest to third_party/flow in the Go module that
+contains DIRECTORY, add them to go.mod, and print the folder's path. Commit both. DIRECTORY
+defaults to the current directory.
+
+Run the command again to upgrade the SDK. If go.mod already replaces the SDK with another
+folder, such as a clone of Flow, that line stays and no folder is written.
+
+The SDK requires Go 1.24 or later, and has no dependencies.`,
+		Example: "flowcli sdk go\nflowcli dev --app ./cmd/shop",
+		Args:    atMostOne,
+		RunE:    c.installGoSDK,
 	}, &cobra.Command{
 		Use:   "types PROCESSOR",
 		Short: "Print TypeScript declarations for a processor's functions",
@@ -72,6 +87,22 @@ func (c *cli) exportPackage(build func() (name string, content []byte, err error
 		_, err = fmt.Fprintln(c.out, path)
 		return err
 	}
+}
+
+func (c *cli) installGoSDK(cmd *cobra.Command, args []string) error {
+	done, err := gosdk.Install(cmd.Context(), firstOf(append(args, ".")...))
+	if err != nil {
+		return messages.Errorf(messages.Invalid, cmd.CommandPath(), firstOf(args...), "%v", err)
+	}
+	if done.IsClone {
+		c.notef("go.mod already replaces the SDK with %s, so no folder was written", done.Dir)
+	}
+	if done.Vendored {
+		c.notef("after your code imports the SDK, run: go mod vendor")
+	}
+	c.notef("import %q", gosdk.Module+"/flow")
+	_, err = fmt.Fprintln(c.out, done.Dir)
+	return err
 }
 
 func (c *cli) printDeclarations(ctx context.Context, name string) error {

@@ -219,7 +219,7 @@ func (c *cli) newSpawning(cmd *cobra.Command, fields []field) (*spawning, error)
 		return nil, err
 	}
 	p, name := specOf(object), flagText(cmd.Flags(), "name")
-	if err := appSource(cmd.Flags(), p); err != nil {
+	if err := appSource(cmd.Context(), cmd.Flags(), p); err != nil {
 		return nil, err
 	}
 	if source, builtin := messages.BuiltinOf(p.Gitrepo); builtin && p.Module == "" {

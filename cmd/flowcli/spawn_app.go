@@ -9,18 +9,19 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 )
 
 // appFlags are the flags of spawn that name an app instead of a module.
 var appFlags = []struct{ flag, kind, usage string }{
-	{"app", messages.AppPython, "deploy the @task functions of these comma-separated Python modules as one processor; * matches one part of a dotted name, as in 'shop.*.tasks'; for Node.js, pass file patterns such as 'src/tasks/*.ts'"},
+	{"app", messages.AppPython, "deploy the @task functions of these comma-separated Python modules as one processor; * matches one part of a dotted name, as in 'shop.*.tasks'; for Node.js, pass file patterns such as 'src/tasks/*.ts'; for Go, pass a main package such as ./cmd/shop"},
 	{"django", messages.AppDjango, "settings module of a Django project; deploys the @task functions in the tasks module of each installed app"},
 	{"celery", messages.AppCelery, "Celery application to deploy, as you would pass it to 'celery -A'; replaces 'celery worker', and with --beat also runs the beat_schedule"},
 }
 
 // appSource puts the app that the flags name into a processor.
-func appSource(flags *pflag.FlagSet, p *messages.Processor) error {
+func appSource(ctx context.Context, flags *pflag.FlagSet, p *messages.Processor) error {
 	given := "module"
 	for _, f := range appFlags {
 		target := flagText(flags, f.flag)
@@ -33,6 +34,8 @@ func appSource(flags *pflag.FlagSet, p *messages.Processor) error {
 		given, p.App, p.Module = f.flag, f.kind, target
 		if f.kind == messages.AppPython && namesNodeFiles(target) {
 			p.App = messages.AppNodeJS
+		} else if f.kind == messages.AppPython && namesGoPackage(target) {
+			p.App, p.Module = messages.AppGo, goPackage(ctx, typedDirectory(flags), target)
 		}
 	}
 	if flags.Changed("queues") && p.App == "" && p.Module != "" {
@@ -48,6 +51,22 @@ func namesNodeFiles(target string) bool {
 	})
 }
 
+// namesGoPackage reports whether the value of --app is a relative folder, as the go command writes it.
+func namesGoPackage(target string) bool {
+	first, _, _ := strings.Cut(target, "/")
+	return (first == "." || first == "..") && !worktree.IsSource(target)
+}
+
+// goPackage returns a package's path from the root of its repository. target is relative to the directory
+// that was passed to -g, if any.
+func goPackage(ctx context.Context, typed, target string) string {
+	folder := ""
+	if typed != "" {
+		folder, _ = worktree.Git(ctx, typed, "rev-parse", "--show-prefix") // a later step reports a missing repository
+	}
+	return strings.TrimSuffix("./"+path.Join(folder, target), "/.")
+}
+
 // defaultName returns the name of a processor that was given none. An app is named for its package,
 // or for the folder of its files.
 func defaultName(p *messages.Processor) string {
@@ -55,6 +74,9 @@ func defaultName(p *messages.Processor) string {
 		return p.Module
 	}
 	target := p.Module
+	if p.App == messages.AppGo {
+		target = path.Base(target)
+	}
 	if p.App == messages.AppNodeJS {
 		target = path.Base(path.Dir(target[:strings.IndexAny(target+",", "*?[,")] + "x"))
 	}

@@ -21,12 +21,17 @@ const dryRunOp = "spawn --dry-run"
 // dryRunApp prints the sockets and warnings of the code that the flags or the table select. It contacts no node.
 func (c *cli) dryRunApp(cmd *cobra.Command, fields []field) error {
 	flags := cmd.Flags()
+	if namesGoPackage(flagText(flags, "app")) {
+		if err := defaultRepository(cmd.Context(), flags); err != nil {
+			return err
+		}
+	}
 	s := &spawning{c: c, processor: &messages.Object{Kind: messages.Kind_KIND_PROCESSOR}}
 	if _, err := fill(cmd, fields, s.processor); err != nil {
 		return err
 	}
 	p := specOf(s.processor)
-	if err := appSource(flags, p); err != nil {
+	if err := appSource(cmd.Context(), flags, p); err != nil {
 		return err
 	}
 	tree, err := c.selectWorkingCode(cmd.Context(), typedDirectory(flags), p)
@@ -86,7 +91,7 @@ func (c *cli) selectWorkingCode(ctx context.Context, typed string, p *messages.P
 	if err != nil {
 		return localcode.Tree{}, err
 	}
-	if folder, _ := worktree.Git(ctx, dir, "rev-parse", "--show-prefix"); table == nil && folder != "" {
+	if folder, _ := worktree.Git(ctx, dir, "rev-parse", "--show-prefix"); table == nil && folder != "" && p.App != messages.AppGo {
 		return localcode.TreeIn(dir) // without a table, a folder of a repository is the root of its code
 	}
 	return localcode.WorkingTree(ctx, dir)

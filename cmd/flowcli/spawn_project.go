@@ -16,12 +16,12 @@ import (
 )
 
 // defaultRepository sets -g to the working directory, if no flag names a repository or a processor
-// and the directory belongs to a project with a [tool.elasticcode] table.
+// and the directory belongs to a project with a [tool.elasticcode] table, or --app names a Go package.
 func defaultRepository(ctx context.Context, flags *pflag.FlagSet) error {
 	if flags.Changed("gitrepo") || flags.Changed("name") {
 		return nil
 	}
-	if table, _, err := workingTable(ctx, "."); err != nil || table == nil {
+	if table, _, err := workingTable(ctx, "."); err != nil || table == nil && !namesGoPackage(flagText(flags, "app")) {
 		return err
 	}
 	return flags.Set("gitrepo", ".")

@@ -71,6 +71,12 @@ func run(args []string) int {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
+	if o.config.TestRelay != "" { // the node must not outlive a test process that was killed
+		go func() {
+			_, _ = io.Copy(io.Discard, os.Stdin)
+			stop()
+		}()
+	}
 	for {
 		n, err := node.New(o.config)
 		if err != nil {

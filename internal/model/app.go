@@ -49,8 +49,8 @@ func (c *change) checkApp(op string, o *messages.Object) *messages.Error {
 	invalid := func(format string, args ...any) *messages.Error {
 		return messages.Errorf(messages.Invalid, op, o.Name, format, args...)
 	}
-	switch {
-	case !slices.Contains([]string{"", messages.AppPython, messages.AppDjango, messages.AppCelery, messages.AppNodeJS}, p.App):
+	switch isGo := p.App == messages.AppGo && FeatureLevel(c) >= messages.LevelGoApps; {
+	case !slices.Contains([]string{"", messages.AppPython, messages.AppDjango, messages.AppCelery, messages.AppNodeJS}, p.App) && !isGo:
 		return invalid("unknown kind of app %q", p.App).WithHint("use %s, %s, %s or %s", messages.AppPython, messages.AppDjango, messages.AppCelery, messages.AppNodeJS)
 	case p.App != "" && (p.BuiltinEcho || len(p.Overrides) > 0 && FeatureLevel(c) < messages.LevelProjects):
 		return invalid("an app cannot have code overrides").WithHint("commit the change to the repository")

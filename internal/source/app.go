@@ -12,6 +12,9 @@ import (
 // findApp returns the first module that an app's target names. Its location determines the search
 // path and the requirements. Only a worker can find the app's other modules.
 func findApp(tree *object.Tree, p *messages.Processor) (module, error) {
+	if p.GetApp() == messages.AppGo {
+		return findGoApp(tree, p.GetModule())
+	}
 	if p.GetApp() == messages.AppNodeJS {
 		return findNodeApp(codeFiles(tree), p.GetModule())
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/go-git/go-git/v5/plumbing/object"
 	"github.com/go-git/go-git/v5/storage/memory"
 
+	"github.com/elasticcode/flow/internal/gosdk"
 	tables "github.com/elasticcode/flow/internal/project"
 	"github.com/elasticcode/flow/messages"
 )
@@ -38,8 +39,10 @@ func Local(ctx context.Context, dir string, files []string, p *messages.Processo
 		return nil, err
 	}
 	read := func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, filepath.FromSlash(file))) }
-	if m.table, err = tables.Of(read, m.file, m.language); err != nil {
-		return nil, err
+	if m.table == nil {
+		if m.table, err = tables.Of(read, m.file, m.language); err != nil {
+			return nil, err
+		}
 	}
 	m.pure = map[string]bool{}
 	e := messages.Environment{Language: m.language, Dir: dir, Module: m.name, Overrides: p.GetOverrides(), Env: p.GetEnv()}
@@ -59,6 +62,8 @@ func Local(ctx context.Context, dir string, files []string, p *messages.Processo
 	switch m.language {
 	case messages.NodeJS:
 		err = s.localNodeJS(ctx, p, c, text, &e)
+	case messages.Go: // its worker builds the program
+		e.Interpreter, err = gosdk.FindGo("this machine")
 	case messages.Shell:
 		e.Functions, err = shell{s}.functions(ctx, p, m, c.commit, text)
 	default:

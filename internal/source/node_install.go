@@ -275,54 +275,30 @@ func (n nodeInstall) tool(ctx context.Context, spec string) (string, error) {
 // once returns the directory kind/key, and calls fill first unless it is complete. fill may write only to its
 // subdirectory sub. A failure leaves nothing behind.
 func (n nodeInstall) once(ctx context.Context, kind, key, sub string, fill func(*nodeBuild) error) (string, error) {
-	s, c := n.source, n.checkout
-	dir := filepath.Join(s.config.Dir, kind, key)
-	waiting, cancel := context.WithTimeoutCause(ctx, buildLimit, fmt.Errorf("timed out after %v: an earlier installation or build of the same packages is still running on this node", buildLimit))
-	defer cancel()
-	hold, err := s.locks.lock(waiting, "environment-"+key)
-	if err != nil {
-		return "", messages.Errorf(messages.Unavailable, installing, c.module.name, "%v", err)
-	}
-	defer hold.unlock()
-	mark := filepath.Join(dir, ready)
-	if _, err := os.Stat(mark); err == nil {
-		return dir, s.use(dir)
-	}
-	b := &nodeBuild{source: s, node: n.node, dir: filepath.Join(dir, sub), home: dir + ".build", lock: hold.file, progress: n.progress,
-		variables: packageManager{}.variables(), path: []string{filepath.Dir(n.node.Path)}}
-	if b.secrets = s.secrets.variables(); b.secrets != nil { // private packages must stay out of the shared cache
-		b.secrets = append(b.secrets, "npm_config_cache="+filepath.Join(b.home, "npm-cache"))
-	}
-	reads := []string{c.dir}
-	if sub != "" && c.mirror != "" {
-		reads = append(reads, c.mirror)
-	}
-	b.apart = s.apart(b.home, []string{b.dir, b.home}, reads)
-	if err = errors.Join(os.RemoveAll(dir), os.RemoveAll(b.home), os.MkdirAll(b.dir, 0o700), os.Mkdir(b.home, 0o700)); err == nil {
-		err = fill(b)
-	}
-	if err == nil {
-		err = errors.Join(b.apart.end(), os.RemoveAll(mark), syncTree(dir)) // a script could have left a link at mark
-	}
-	if err == nil {
-		err = os.WriteFile(mark, nil, 0o600)
-	}
-	unwanted := []string{b.home}
-	if err != nil {
-		unwanted = append(unwanted, dir)
-	}
-	for _, dir := range unwanted {
-		if err := os.RemoveAll(dir); err != nil {
-			s.config.Logger.Warn("cannot remove the files of a build", "error", err)
+	s, c, built := n.source, n.checkout, false
+	dir, err := s.buildOnce(ctx, c, kind, key, func(dir, home string, lock *os.File) error {
+		b := &nodeBuild{source: s, node: n.node, dir: filepath.Join(dir, sub), home: home, lock: lock, progress: n.progress,
+			variables: packageManager{}.variables(), path: []string{filepath.Dir(n.node.Path)}}
+		if b.secrets = s.secrets.variables(); b.secrets != nil { // private packages must stay out of the shared cache
+			b.secrets = append(b.secrets, "npm_config_cache="+filepath.Join(b.home, "npm-cache"))
 		}
-	}
-	if err != nil {
-		return "", buildFailure(c, err)
-	}
-	if kind != "tools" {
+		reads := []string{c.dir}
+		if sub != "" && c.mirror != "" {
+			reads = append(reads, c.mirror)
+		}
+		b.apart, built = s.apart(b.home, []string{b.dir, b.home}, reads), true
+		if err := os.MkdirAll(b.dir, 0o700); err != nil {
+			return err
+		}
+		if err := fill(b); err != nil {
+			return err
+		}
+		return b.apart.end()
+	})
+	if err == nil && built && kind != "tools" {
 		n.progress("packages are ready")
 	}
-	return dir, s.use(dir)
+	return dir, err
 }
 
 // nodeBuild runs the commands that fill one directory.

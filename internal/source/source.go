@@ -218,6 +218,10 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 			return messages.Environment{}, err
 		}
 	}
+	if e.Language == messages.Go {
+		err := s.prepareGo(ctx, c, p.GetBuild(), progress, &e)
+		return e, err
+	}
 	if image := messages.PinnedImage(p.GetResolvedCommit()); image != "" {
 		return e, s.contain(ctx, p, c, image, progress, &e)
 	}
@@ -231,10 +235,13 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 	return e, nil
 }
 
-// checkBuild rejects a build command that would not run.
+// checkBuild rejects a build command that would not run, and the settings that Go does not support.
 func checkBuild(p *messages.Processor, m module) error {
+	if m.language == messages.Go {
+		return checkGoApp(p)
+	}
 	if p.GetBuild() == "" || m.language == messages.NodeJS {
 		return nil
 	}
-	return messages.Errorf(messages.Invalid, "read module", m.name, "--build is only for Node.js modules").WithHint("to clear the build command, pass --build ''")
+	return messages.Errorf(messages.Invalid, "read module", m.name, "--build is only for Node.js modules and Go apps").WithHint("to clear the build command, pass --build ''")
 }

@@ -42,7 +42,7 @@ func (s *Source) Project(ctx context.Context, p *messages.Processor) (table *mes
 // findCode returns a processor's module, with the table that applies to it.
 func findCode(tree *object.Tree, p *messages.Processor) (module, error) {
 	found, err := findModule(tree, p)
-	if err == nil {
+	if err == nil && found.table == nil {
 		found.table, err = tables.Of(filesOf(tree), found.file, found.language)
 	}
 	return found, err

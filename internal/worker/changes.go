@@ -131,12 +131,7 @@ func (f *requestFrame) decode() (r *messages.Request, err error) {
 	case "workflow":
 		r.Kind, r.Workflow = messages.RequestKind_REQUEST_WORKFLOW, f.Tree
 	case "step":
-		if r.Kind = messages.RequestKind_REQUEST_STEP; len(f.Policy) > 0 {
-			r.Policy = new(messages.StepPolicy)
-			if err := protojson.Unmarshal(f.Policy, r.Policy); err != nil {
-				return nil, err
-			}
-		}
+		r.Kind = messages.RequestKind_REQUEST_STEP
 	case "cancel":
 		r.Kind = messages.RequestKind_REQUEST_CANCEL
 	case "answer":
@@ -147,6 +142,12 @@ func (f *requestFrame) decode() (r *messages.Request, err error) {
 		r.Kind = messages.RequestKind_REQUEST_ANSWER_SOCKET
 	default:
 		return nil, fmt.Errorf("internal error: the worker sent an unknown request kind %.40q", f.Kind)
+	}
+	if len(f.Policy) > 0 && (f.Kind == "step" || f.Kind == "call") {
+		r.Policy = new(messages.StepPolicy)
+		if err := protojson.Unmarshal(f.Policy, r.Policy); err != nil {
+			return nil, err
+		}
 	}
 	if f.Digest != "" {
 		if r.Digest, err = hex.DecodeString(f.Digest); err != nil {

@@ -103,6 +103,7 @@ func TestRunnersMatchTheGoldenFrames(t *testing.T) {
 		runners[write("m.cjs", "exports.same = x => x; exports.says = () => { console.log('said'); return ['é'] }; exports.nothing = () => {}")] =
 			append([]string{node}, l.runs(messages.Environment{Language: messages.NodeJS})...)
 	}
+	runners["main.go"] = []string{"env", "FLOW_GO_DIR=.", goWorker(t)}
 	golden := filepath.Join("testdata", "frames.txt")
 	for _, file := range slices.Sorted(func(yield func(string) bool) {
 		for file := range runners {

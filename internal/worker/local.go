@@ -33,12 +33,12 @@ type LocalConfig struct {
 	Variables []string  // are added to this process's environment; FLOW_API is required
 	Consent   bool      // hooks run, and the code may do I/O
 	Debug     bool      // an exception starts a debugger
-	Manifest  bool      // the worker builds the manifest of Python code
+	Manifest  bool      // the worker builds the manifest of Python or Go code
 	Stdin     *os.File  // may be nil
 	Output    io.Writer // receives what the code prints
 }
 
-// localOptions is the member of a first frame that only python/local.py and nodejs/local.cjs read.
+// localOptions is the member of a first frame that only local workers read.
 type localOptions struct {
 	Consent  bool   `json:"consent,omitempty"`
 	Debug    bool   `json:"debug,omitempty"`
@@ -75,7 +75,7 @@ type Local struct {
 	lifetime context.Context // of the running call's new blobs
 }
 
-// LoadLocal imports code, and returns the manifest of Python code if that is requested. Unlike
+// LoadLocal imports code, and returns the manifest of Python or Go code if that is requested. Unlike
 // StartLocal, it also works on Windows.
 func LoadLocal(ctx context.Context, config LocalConfig) (manifest string, err error) {
 	l, err := newLocal(ctx, config, true)
@@ -125,7 +125,7 @@ func newLocal(ctx context.Context, config LocalConfig, loadOnly bool) (*Local, e
 	}
 	env, files := config.Code, &Launcher{config: Config{Dir: dir}}
 	l := &Local{dir: dir, options: localOptions{Consent: config.Consent, Debug: config.Debug, LoadOnly: loadOnly, Stopped: filepath.Join(dir, "stopped")}}
-	if config.Manifest && env.Language == messages.Python {
+	if config.Manifest && (env.Language == messages.Python || env.Language == messages.Go) {
 		l.options.Manifest = filepath.Join(dir, "manifest.json")
 	}
 	if !config.Consent { // Celery then sends no worker signals
@@ -142,6 +142,13 @@ func newLocal(ctx context.Context, config LocalConfig, loadOnly bool) (*Local, e
 	arguments := []string{"-u", "-B", filepath.Join(files.runner, "local.py"), first}
 	if env.Language == messages.NodeJS {
 		arguments = []string{filepath.Join(files.runner, "nodejs", "local.cjs"), first}
+	}
+	if env.Language == messages.Go {
+		if env.Interpreter, err = buildLocal(ctx, env, dir, config.Output); err != nil {
+			os.RemoveAll(dir)
+			return nil, err
+		}
+		arguments, config.Variables = nil, slices.Concat(goVariables(env), config.Variables, []string{"FLOW_GO_HELLO=" + first})
 	}
 	inherited := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "FLOW_") })
 	l.command = exec.CommandContext(ctx, env.Interpreter, arguments...)

@@ -55,8 +55,11 @@ var coroutine = regexp.MustCompile(`(?m)^\s*async\s+def\s`)
 
 // Shares reports whether an environment's calls may run concurrently in one process.
 func Shares(env messages.Environment) bool {
-	if env.Sharing == nil || env.Sharing.Calls < 2 || env.Language != messages.Python || env.Shell != "" {
+	if env.Sharing == nil || env.Sharing.Calls < 2 {
 		return false
+	}
+	if env.Language != messages.Python || env.Shell != "" {
+		return env.Language == messages.Go
 	}
 	for _, o := range env.Overrides {
 		if coroutine.MatchString(o.GetCode()) {

@@ -166,6 +166,11 @@ func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, er
 	if env.FixedHashes {
 		variables = append(variables, fixedHashes)
 	}
+	if env.Language == messages.Go && p.launcher.config.Relay == "" {
+		if variables = append(variables, Defer(goVariables(env))...); p.apart == nil {
+			variables = append(variables, directVariable+"=1")
+		}
+	}
 	groupPaths := p.groups.groupPaths(p.mark.group())
 	if groupPaths != "" {
 		variables = append(variables, groupsVariable+"="+groupPaths)

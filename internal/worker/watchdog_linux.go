@@ -24,6 +24,9 @@ const (
 	reportFenced     = "was killed: its node could not reach the partition's leader within --lost-after"
 
 	watchdogName = "flow-watchdog"
+
+	// directVariable makes the watchdog apply deferred variables, because no EnterApart follows.
+	directVariable = "FLOW_DIRECT"
 )
 
 // Descriptors that a watchdog inherits; the interpreter gets the first four under the same numbers.
@@ -104,10 +107,14 @@ func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups st
 		return 0, fmt.Errorf("internal error: cannot parse the marker that identifies the worker's processes: %w", err)
 	}
 	carryMark(mark(m))
-	pid := 0
+	direct := take(directVariable) != ""
+	pid, env := 0, os.Environ()
+	if direct {
+		env = applyDeferred(env)
+	}
 	err = startInGroups(groups, func() (err error) {
 		pid, err = syscall.ForkExec(argv[0], argv, &syscall.ProcAttr{
-			Env:   os.Environ(),
+			Env:   env,
 			Files: []uintptr{0, 1, 2, fdRequests, fdAnswers, fdLive, fdTurn},
 			Sys:   attr,
 		})

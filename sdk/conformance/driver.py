@@ -30,7 +30,7 @@ class Language(NamedTuple):
     shares_workers: bool = False
 
 
-LANGUAGES = {"python": Language(shares_workers=True), "nodejs": Language()}
+LANGUAGES = {"python": Language(shares_workers=True), "nodejs": Language(), "go": Language(("--app=.",), shares_workers=True)}
 
 
 class Project:
@@ -40,6 +40,8 @@ class Project:
         self.node, self.language, self.options = node, language, (*LANGUAGES[language].options, *options)
         self.folder = node.directory / language
         shutil.copytree(HERE / language, self.folder)
+        if language == "go":
+            node.flowcli("sdk", "go", str(self.folder))
         self.marker = uuid.uuid4().hex  # a file that only this copy and its checkouts have
         (self.folder / self.marker).touch()
         if replays:

@@ -46,12 +46,14 @@ func settingFiles(files []protoreflect.FileDescriptor) (map[string][]byte, error
 	}
 	t := settingTables{processor, socket}
 	goCode, err := t.goTable()
+	goOptions, optionsErr := t.goOptions()
 	return map[string][]byte{
+		"sdk/go/flow/options_generated.go":          goOptions,
 		"messages/setting/table_generated.go":       goCode,
 		"sdk/python/elasticcode/_settings_table.py": t.pythonTable(),
 		"ui/src/edit/settings.ts":                   t.consoleTable(),
 		"docs/reference/settings.md":                t.page(),
-	}, err
+	}, errors.Join(err, optionsErr)
 }
 
 // readSettings returns the settings of one kind, which the fields of the messages declare.

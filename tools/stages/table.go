@@ -36,6 +36,11 @@ var stages = []stage{
 	// Worker watchdogs run the test binary, so the detector's one-second sleep at exit would look like a hung worker.
 	{name: "race", suite: check, about: "the concurrent packages with the race detector", heavy: true, after: []string{"race-build"},
 		script: raceFlags + `GOGC=400 GORACE=atexit_sleep_ms=0 ` + goTest + ` -p 3 -v -short ` + raced},
+	// Go's test cache cannot see that these tests start a node.
+	{name: "go-sdk", suite: check, about: "the Go SDK and its example project, against a node", after: []string{"binaries"},
+		each: goModules, script: goModuleTest},
+	{name: "go-sdk-race", suite: check, about: "the Go SDK with the race detector", after: []string{"binaries", "race-build"},
+		each: goModules, script: raceFlags + goModuleTest},
 	{name: "lint-go", suite: check, about: "gofmt, vet and golangci-lint under every build tag, and generated code", heavy: true, after: []string{"programs-env", "wasm"},
 		script: `bash tools/lint-go.sh`},
 	{name: "ui-test", suite: check, about: "the web UI in Chromium", after: []string{"browser"},
@@ -113,6 +118,9 @@ const (
 	raceFlags = `export CGO_ENABLED=1 GOFLAGS+=' -race -gcflags=all=-dwarf=false'; `
 	raced     = `./{actors,client,cluster,raftstore,internal/api,internal/worker}/...`
 	needRoot  = `[ $UID = 0 ] || { echo 'run this stage as root'; exit 1; }; `
+
+	goModules    = `echo sdk/go examples/orders`
+	goModuleTest = `cd "$1"; FLOW_BIN=$ROOT/bin ` + goTest + ` -v $SHORT -count=1 ./...`
 
 	e2eTests = `for package in features chaos; do bin/$package.test -test.list ^Test | sed "s|^|$package/|"; done`
 	e2eTest  = `cd "sim/${1%/*}"; "$ROOT/bin/${1%/*}.test" -test.v $SHORT -test.timeout ` + goTimeout + ` -test.run "^${1#*/}$"`

@@ -65,6 +65,9 @@ func LoadError(op string, code *source.LocalCode, err error) error {
 		return err
 	}
 	hint := "if a package is missing, activate the project's virtual environment, or choose its interpreter with --python"
+	if code.Language == messages.Go {
+		hint = "the program must compile, and call flow.Main; if the processor has a build command, run that first"
+	}
 	if code.Language == messages.NodeJS {
 		hint = "if a package is missing, install the project's packages, and build it if necessary"
 	}

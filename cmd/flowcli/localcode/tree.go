@@ -76,7 +76,7 @@ func (t Tree) Find(ctx context.Context, p *messages.RecordedProcessor, code *mes
 		AppPrefix: p.AppPrefix, Env: env, Python: python,
 	})
 	if err == nil && found.Language == messages.Shell {
-		return nil, messages.Errorf(messages.Invalid, "run the code of", "processor "+p.Name, "only Python and Node.js code can run on this machine")
+		return nil, messages.Errorf(messages.Invalid, "run the code of", "processor "+p.Name, "only Python, Node.js and Go code can run on this machine")
 	}
 	return found, err
 }

@@ -16,7 +16,7 @@ type Function struct {
 	*messages.Function
 	Pure bool
 
-	isNodeJS bool
+	destructures bool // an object can supply the named parameters, as in Node.js and Go
 }
 
 // Harmless reports whether the function may run without the user's consent.
@@ -44,7 +44,7 @@ func (f *Function) Misfit(args *messages.Arguments) string {
 	for _, p := range f.Parameters {
 		switch byName := named[p.Name] && p.Kind != messages.ArgumentKind_POSITIONAL_ONLY; {
 		case p.Kind == messages.ArgumentKind_VAR_POSITIONAL:
-			takesAny, takesNames = true, takesNames || f.isNodeJS
+			takesAny, takesNames = true, takesNames || f.destructures
 		case p.Kind == messages.ArgumentKind_VAR_KEYWORD:
 			takesNames = true
 		case left > 0 && p.Kind != messages.ArgumentKind_KEYWORD_ONLY:
@@ -76,7 +76,7 @@ func (f *Function) spread(args *messages.Arguments) (positional int, named map[s
 		named[n.Name] = true
 	}
 	firstNamed := slices.IndexFunc(f.Parameters, func(p *messages.Parameter) bool { return p.Kind == messages.ArgumentKind_KEYWORD_ONLY })
-	if !f.isNodeJS || len(named) > 0 || firstNamed < 0 || positional != firstNamed+1 {
+	if !f.destructures || len(named) > 0 || firstNamed < 0 || positional != firstNamed+1 {
 		return positional, named
 	}
 	var members map[string]json.RawMessage

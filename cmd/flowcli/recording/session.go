@@ -27,7 +27,7 @@ type Config struct {
 	Code     *source.LocalCode
 	Consent  bool // the user allows side effects
 	Debug    bool // an exception starts a debugger
-	Manifest bool // the worker builds the manifest of Python code
+	Manifest bool // the worker builds the manifest of Python or Go code
 	Stdin    *os.File
 	Output   io.Writer         // receives what the code prints
 	Note     func(text string) // receives the calls that are not sent, and the items; may be nil
@@ -43,7 +43,7 @@ func (c Config) worker(g *gateway) worker.LocalConfig {
 	return worker.LocalConfig{Code: c.Code.Environment, Variables: g.variables(), Consent: c.Consent, Debug: c.Debug, Manifest: c.Manifest, Stdin: c.Stdin, Output: c.Output}
 }
 
-// Load only imports code. It returns the manifest of Python code, as JSON.
+// Load only imports code. It returns the manifest of Python or Go code, as JSON.
 func Load(ctx context.Context, config Config) (manifest string, err error) {
 	g, err := startGateway(config.note)
 	if err != nil {
@@ -63,6 +63,9 @@ type Session struct {
 
 // Start imports code. The error for a failed import is worker.ErrLoad.
 func Start(ctx context.Context, net *client.Client, config Config) (*Session, error) {
+	if config.Debug && config.Code.Language == messages.Go {
+		return nil, messages.Errorf(messages.Invalid, "debug", config.Code.Module, "--pdb works only with Python and Node.js code")
+	}
 	g, err := startGateway(config.note)
 	if err != nil {
 		return nil, err
@@ -75,7 +78,7 @@ func Start(ctx context.Context, net *client.Client, config Config) (*Session, er
 	return &Session{config, net, g, w}, nil
 }
 
-// Manifest returns the manifest of Python code as JSON, if the Config has requested it.
+// Manifest returns the manifest of Python or Go code as JSON, if the Config has requested it.
 func (s *Session) Manifest() string { return s.worker.Manifest }
 
 // Close ends the worker.
@@ -186,7 +189,7 @@ type Raised struct{ Failure *messages.Failure }
 
 func (r Raised) Error() string { return Summary(r.Failure) }
 
-// probe calls a function of flow_runner/probes.py or nodejs/local.cjs, and decodes its result.
+// probe calls a function of flow_runner/probes.py, nodejs/local.cjs or flow/probes.go, and decodes its result.
 func (s *Session) probe(ctx context.Context, result any, name string, arguments ...string) error {
 	w := worker.Work{Call: messages.NewCallID(name, 1, 0), Attempt: 1, Function: "?" + name, Socket: arguments[0], Arguments: &messages.Arguments{}}
 	for _, text := range arguments {
@@ -210,7 +213,7 @@ func (s *Session) Describe(ctx context.Context, name string) (*Function, error) 
 		if at < 0 {
 			return nil, nil
 		}
-		return &Function{Function: code.Functions[at], Pure: code.Pure[name], isNodeJS: true}, nil
+		return &Function{Function: code.Functions[at], Pure: code.Pure[name], destructures: true}, nil
 	}
 	var found *struct {
 		Function json.RawMessage
@@ -219,7 +222,7 @@ func (s *Session) Describe(ctx context.Context, name string) (*Function, error) 
 	if err := s.probe(ctx, &found, "describe", name); err != nil || found == nil {
 		return nil, err
 	}
-	f := &Function{Function: &messages.Function{}, Pure: found.Pure}
+	f := &Function{Function: &messages.Function{}, Pure: found.Pure, destructures: s.config.Code.Language == messages.Go}
 	return f, protojson.Unmarshal(found.Function, f.Function)
 }
 
@@ -250,7 +253,7 @@ func (s *Session) UnknownFields(ctx context.Context, method, state string) (fiel
 }
 
 func (s *Session) hasTypes() bool {
-	return s.config.Code.Language == messages.Python && s.config.Code.Edition >= 2
+	return s.config.Code.Language == messages.Go || s.config.Code.Language == messages.Python && s.config.Code.Edition >= 2
 }
 
 // Defaults runs the constructor of a method's class, and returns the state of a new actor.

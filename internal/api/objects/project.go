@@ -53,6 +53,10 @@ func (o *Service) table(ctx context.Context, p *messages.Processor, commit strin
 // checkProjectLevel rejects code with a table while the network can have nodes that would ignore or reject it.
 func (o *Service) checkProjectLevel(ctx context.Context, p *messages.Processor, commit string) error {
 	level := o.cluster.Level()
+	if p.App == messages.AppGo && level < messages.LevelGoApps {
+		return messages.Errorf(messages.Conflict, "deploy", p.Module, "upgrade required: the network is at feature level %d, but Go apps need level %d", level, messages.LevelGoApps).
+			WithHint("flowcli upgrade check lists the nodes that need an upgrade")
+	}
 	if level >= messages.LevelEdition3 {
 		return nil
 	}

@@ -11,14 +11,14 @@ import (
 var pythonDef = regexp.MustCompile(`(?m)^\s*(async\s+)?def\s`)
 
 // optionsPosition returns the position, from 1, of a JavaScript function's destructured last
-// parameter, as in f(a, {b, c}). It returns 0 for any other function.
+// parameter, as in f(a, {b, c}), or of a Go function's struct input. It returns 0 for any other function.
 func optionsPosition(app string, task *messages.Task, parameters []*messages.Object) int {
 	for i, p := range parameters {
 		switch p.GetArgument().GetKind() {
 		case messages.ArgumentKind_VAR_POSITIONAL, messages.ArgumentKind_VAR_KEYWORD:
 			return 0
 		case messages.ArgumentKind_KEYWORD_ONLY:
-			if source := task.GetSource() + "\n" + task.GetCode(); app != messages.AppNodeJS && (source == "\n" || pythonDef.MatchString(source)) {
+			if source := task.GetSource() + "\n" + task.GetCode(); app != messages.AppNodeJS && app != messages.AppGo && (source == "\n" || pythonDef.MatchString(source)) {
 				return 0
 			}
 			return i + 1

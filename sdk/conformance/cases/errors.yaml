@@ -10,7 +10,7 @@ other errors are retried after their delay:
     - {advance: 0}
     - {effects: [try 0]}
     - {advance: 1d}
-    - {error: {type: {by_language: {python: Exception, nodejs: Error}}}}
+    - {error: {type: {by_language: {python: Exception, nodejs: Error, go: Error}}}}
     - {effects: [try 0, try 1, try 2]}
 
 a parent reads its child's error:
@@ -33,4 +33,4 @@ an uncaught error keeps a class that the parent knows:
 an uncaught error of the root class passes through a parent:
   do:
     - {call: relay, with: {to: $other.fail, value: null}}
-    - {error: {type: RemoteError}}
+    - {error: {type: {by_language: {python: RemoteError, nodejs: RemoteError, go: Error}}}}

@@ -77,7 +77,7 @@ a wait that has lost a race:
     - {answer: go, with: 1}
     - {answer: go, with: 2}
     - resume
-    - {result: {by_language: {python: 1, nodejs: 2}}}
+    - {result: {by_language: {python: 1, nodejs: 2, go: 1}}}
 
 an answer that does not fit is skipped:
   do:
@@ -98,4 +98,4 @@ a skipped answer does not extend the timeout:
     - {advance: 25h}
     - {answer: amount, with: 4}
     - resume
-    - {error: {type: TimeLimit}}
+    - {error: {type: {by_language: {python: TimeLimit, nodejs: TimeLimit, go: timeout}}}}

@@ -16,7 +16,7 @@ bytes and infinity cross languages:
 a whole float:
   do:
     - {call: echo, with: 2.0}
-    - {result: {by_language: {python: 2.0, nodejs: 2}}}
+    - {result: {by_language: {python: 2.0, nodejs: 2, go: 2.0}}}
 
 a step's result has its declared type:
   do:
@@ -26,7 +26,7 @@ a step's result has its declared type:
 a step's result never changes its type silently:
   do:
     - {call: due_year, with: false}
-    - {result: bad_result}
+    - {result: {by_language: {python: bad_result, nodejs: bad_result, go: 2001}}}
 
 a generator has items and a result:
   do:

@@ -158,6 +158,14 @@ class Go(Program):
         return super().send([_request(call) for call in calls])
 
 
+class GoSDK(Program):
+    def __init__(self, network: Network) -> None:
+        super().__init__(network)
+        program = network.directory / "sdk-client"
+        subprocess.run([_require("go"), "build", "-ldflags=-s -w", "-o", program, "./client"], cwd=ROOT / "sdk/conformance/go", check=True)
+        self.start(program)
+
+
 class Released(Program):
     """The wheel of the last release without policies, built from the repository's history."""
 
@@ -305,6 +313,7 @@ ADAPTERS: dict[str, Callable[[Network], Adapter]] = {
     "typescript": TypeScript,
     "go": Go,
     "go stream": lambda network: Go(network, "stream"),
+    "go sdk": GoSDK,
     "api": API,
     "actor child": ActorChild,
     "durable child": partial(DurableChild, how="children"),

@@ -51,6 +51,7 @@ SPELLINGS = [
     *_with_and_without("TypeScript", "typescript", _TAGGED_POLICY),
     *_with_and_without("Go", "go", _TAGGED_POLICY),
     Spelling("Go `Stream.SendOnly`", "go stream"),
+    *_with_and_without("Go `Enqueue`", "go sdk", _TAGGED_POLICY),
     *_with_and_without("API", "api", _TAGGED_POLICY),
     *_with_and_without("Child of an actor", "actor child", _TAGGED_POLICY),
     *_with_and_without("Child of a durable function", "durable child", _TAGGED_POLICY),
@@ -96,7 +97,7 @@ def _except(*targets: str) -> set[str]:
 
 
 _PYTHON = {"enqueue", "aenqueue", "submit", "options"}
-_REMOTE = {"typescript", "go", "go stream", "api", "rest", "released", "celery"}
+_REMOTE = {"typescript", "go", "go stream", "go sdk", "api", "rest", "released", "celery"}
 _STEPS = {"step", "element", "child step"}
 _INSIDE = {"actor child", "durable child", *_STEPS}
 _ALL = {*_PYTHON, *_REMOTE, *_INSIDE, "plug", "schedule"}
@@ -161,7 +162,7 @@ RULES = {
     "batching": [
         _LIKE_A_FUNCTION,
         _NEEDS_A_NODE,
-        _skip({"enqueue", "rest", "plug", "schedule"}, "The calls are not buffered."),
+        _skip({"enqueue", "go sdk", "rest", "plug", "schedule"}, "The calls are not buffered."),
         _skip(_ALL, "Log entries are counted only for plain functions and actors.", _except("plain", "actor")),
         Rule(_ALL),
     ],

@@ -1,0 +1,4 @@
+package main
+
+// The benchmark rewrites this file.
+const release = 0

@@ -1,0 +1,156 @@
+package flow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/elasticcode/flow/sdk/go/internal/api"
+)
+
+// Config configures a [Client]. The zero Config finds a network and credentials as flowcli does.
+type Config struct {
+	// Addresses lists nodes as HOST:PORT or as URLs. The default is the variable FLOW_API, or else
+	// the nodes on this machine.
+	Addresses []string
+	// Token authenticates the client. The default comes from FLOW_TOKEN, FLOW_TOKEN_FILE or
+	// "flowcli login".
+	Token string
+	// RetryTimeout is how long a request is retried while no node responds, or a mailbox is full.
+	// The default is 30 seconds.
+	RetryTimeout time.Duration
+	// Transport replaces the default transport, which uses no proxy.
+	Transport http.RoundTripper
+}
+
+// A Client sends calls to a network. It fails over between nodes, and a repeated request never creates
+// a second call. A Client is safe for concurrent use.
+//
+// With the context of a task, its calls belong to the task's run, and the task lends its CPU to other
+// calls while it waits.
+type Client struct{ transport api.Transport }
+
+// NewClient returns a client. It checks the given addresses, but connects only on the first request.
+func NewClient(config Config) (*Client, error) {
+	config.Addresses = slices.Clone(config.Addresses)
+	c := &Client{api.Transport{Config: api.Config(config)}}
+	if len(config.Addresses) > 0 {
+		if err := c.transport.Resolve(); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// CloseIdleConnections closes the connections that no request is using. The client remains usable.
+func (c *Client) CloseIdleConnections() { c.transport.CloseIdleConnections() }
+
+// Open returns the data of a file that the client has received. The caller must close the reader.
+func (c *Client) Open(ctx context.Context, f File) (io.ReadCloser, error) {
+	return f.open(c.blobs(ctx, "").open)
+}
+
+func (c *Client) post(ctx context.Context, method string, fields object, response any) error {
+	return c.request(ctx, api.Request{Method: method, Fields: fields}, response)
+}
+
+// poll is post for a method that waits.
+func (c *Client) poll(ctx context.Context, method string, fields object, response any) error {
+	return c.request(ctx, api.Request{Method: method, Fields: fields, Polls: true}, response)
+}
+
+func (c *Client) request(ctx context.Context, r api.Request, response any) error {
+	if a := attemptOf(ctx); a != nil {
+		if err := a.leaveTransaction(); err != nil {
+			return err
+		}
+		r.Parent = a.call.ID
+	}
+	return c.transport.Post(ctx, r, response)
+}
+
+// send submits a call with Tasks/Run or Tasks/Submit.
+func (c *Client) send(ctx context.Context, request api.Request, t target, options []Option) (info callInfo, err error) {
+	o, err := readOptions(onClientCall, options)
+	if err != nil {
+		return info, api.Errorf(ErrInvalid, "%s: %v", t.socket, err)
+	}
+	blobs := c.blobs(ctx, t.socket)
+	defer blobs.discard()
+	arguments, err := t.arguments(blobs)
+	if err != nil {
+		return info, err
+	}
+	var members map[string]raw
+	if err := unmarshal(arguments[len(arguments)-1], &members); err != nil {
+		return info, err
+	}
+	positional, named, key := []string{}, map[string]string{}, cmp.Or(o.key, api.NewKey())
+	for _, text := range arguments[:len(arguments)-1] {
+		positional = append(positional, string(text))
+	}
+	for name, text := range members {
+		named[name] = string(text)
+	}
+	request.Fields = object{"socket": t.socket, "id": key, "positional": positional, "named": named,
+		"priority": o.Priority, "delay": o.Delay, "notBefore": o.NotBefore, "tags": o.Tags, "policy": o.Policy}
+	if a := attemptOf(ctx); a != nil {
+		request.Fields["tracking"], request.Fields["traceparent"] = a.call.Tracking, a.call.Trace
+	}
+	if err = c.request(ctx, request, &info); errors.Is(err, ErrUnreachable) {
+		err = fmt.Errorf("%w (the call's key is %s)", err, key)
+	}
+	return info, err
+}
+
+func enqueue[Out any](ctx context.Context, c *Client, t target, options []Option) (*Call[Out], error) {
+	info, err := c.send(ctx, api.Request{Method: "Tasks/Submit"}, t, options)
+	if err != nil {
+		return nil, err
+	}
+	return &Call[Out]{c, info.ID}, nil
+}
+
+func run[Out any](ctx context.Context, c *Client, t target, options []Option) (out Out, err error) {
+	defer lendCPU(ctx)()
+	info, err := c.send(ctx, api.Request{Method: "Tasks/Run", Polls: true}, t, options)
+	if err == nil {
+		err = c.await(ctx, info, &out)
+	}
+	return out, err
+}
+
+// clientBlobs is the blobStore of one request.
+type clientBlobs struct {
+	ctx       context.Context
+	transport *api.Transport
+	socket    string
+	uploads   []string
+}
+
+func (c *Client) blobs(ctx context.Context, socket string) *clientBlobs {
+	return &clientBlobs{ctx: ctx, transport: &c.transport, socket: socket}
+}
+
+func (b *clientBlobs) store(data *io.SectionReader) (string, error) {
+	url, err := b.transport.Upload(b.ctx, b.socket, data)
+	if err == nil {
+		b.uploads = append(b.uploads, url)
+	}
+	return url, err
+}
+
+func (b *clientBlobs) open(h handle) (io.ReadCloser, error) {
+	return b.transport.Download(b.ctx, h.URL, h.Size), nil
+}
+
+func (b *clientBlobs) discard() {
+	for _, url := range b.uploads {
+		b.transport.Discard(b.ctx, url)
+	}
+}

@@ -1,0 +1,127 @@
+package flow
+
+import (
+	"context"
+	"reflect"
+
+	"github.com/elasticcode/flow/sdk/go/internal/schema"
+)
+
+// A Handler binds a function to a [Socket] or a [Method]. Pass it to [Main], which reports any mistake
+// in its name, types or options.
+type Handler interface{ function() *function }
+
+// HandleTask returns the handler of a task. A task runs at least once, and may do any I/O.
+//
+// Its context is cancelled when the call is cancelled, reaches its time limit, or is moved to another
+// node. The result is then ignored, and the worker is killed if the task continues for two seconds.
+func HandleTask[In, Out any](s Socket[In, Out], f func(context.Context, In) (Out, error), options ...Option) Handler {
+	h := newFunction[In, Out](string(s), kindTask, onTask, options)
+	h.run = func(ctx, _, in any) (any, error) { return byPointer(f(ctx.(context.Context), *in.(*In))) }
+	return h
+}
+
+// HandleDurable returns the handler of a durable function. See [Durable] for the rules that f must follow.
+func HandleDurable[In, Out any](s Socket[In, Out], f func(*Durable, In) (Out, error), options ...Option) Handler {
+	h := newFunction[In, Out](string(s), kindDurable, onDurable, options)
+	h.run = func(d, _, in any) (any, error) { return byPointer(f(d.(*Durable), *in.(*In))) }
+	return h
+}
+
+// HandleMethod returns the handler of an actor's method. f is usually a method expression, such as
+// (*Stock).Hold.
+//
+// The methods of one actor run one at a time. Each receives the stored state, decoded into a zero
+// State, and its changes are committed if it returns a nil error. Stored members that State does not
+// declare are kept. State must be a struct, and its unexported fields need the tag `json:"-"`.
+func HandleMethod[State, In, Out any](m Method[In, Out], f func(*State, *Tx, In) (Out, error), options ...Option) Handler {
+	h := newFunction[In, Out](string(m), kindMethod, onMethod, options)
+	if h.state = reflect.TypeFor[State](); h.has("readonly") {
+		h.kind = kindReadOnly
+	}
+	h.run = func(tx, state, in any) (any, error) { return byPointer(f(state.(*State), tx.(*Tx), *in.(*In))) }
+	return h
+}
+
+// HandleDurableMethod returns the handler of a method that can wait like a durable function. The
+// actor's other methods wait until it returns, except for the read-only ones. Its state is committed
+// only then.
+func HandleDurableMethod[State, In, Out any](m Method[In, Out], f func(*State, *Durable, In) (Out, error), options ...Option) Handler {
+	h := newFunction[In, Out](string(m), kindDurableMethod, onDurableMethod, options)
+	h.state = reflect.TypeFor[State]()
+	h.run = func(d, state, in any) (any, error) { return byPointer(f(state.(*State), d.(*Durable), *in.(*In))) }
+	return h
+}
+
+func byPointer[T any](v T, err error) (any, error) { return &v, err }
+
+// The kinds of calls, as the worker protocol names them.
+const (
+	kindTask          = "plain"
+	kindDurable       = "durable"
+	kindMethod        = "method"
+	kindReadOnly      = "readonly_method"
+	kindDurableMethod = "durable_method"
+)
+
+// A function is a Handler without its type parameters.
+type function struct {
+	name, kind     string
+	place          scope
+	options        []Option
+	in, out, state reflect.Type   // state is nil unless it is a method
+	fields         []schema.Field // of a struct input
+	// run takes a context, a *Tx or a *Durable. The state, the input and the result are pointers.
+	run func(with, state, in any) (any, error)
+}
+
+func newFunction[In, Out any](name, kind string, place scope, options []Option) *function {
+	in := reflect.TypeFor[In]()
+	return &function{name: name, kind: kind, place: place, options: append([]Option(nil), options...), in: in, out: reflect.TypeFor[Out](), fields: schema.Fields(in)}
+}
+
+func (f *function) function() *function { return f }
+
+func (f *function) has(option string) bool {
+	for _, o := range f.options {
+		if o.name == option {
+			return true
+		}
+	}
+	return false
+}
+
+// input decodes a call's argument list, and returns a pointer to the input.
+func (f *function) input(blobs blobStore, arguments [][]byte) (any, error) {
+	in := reflect.New(f.in).Interface()
+	if _, isNone := in.(*None); isNone {
+		return in, nil
+	}
+	values, named := arguments[:len(arguments)-1:len(arguments)-1], arguments[len(arguments)-1]
+	if f.state != nil && len(values) > 0 {
+		values = values[1:] // the actor's ID
+	}
+	if len(f.fields) > 0 && (len(values) == 0 || string(named) != "{}") {
+		values = append(values, named)
+	} else if string(named) != "{}" {
+		var members map[string]raw
+		if err := unmarshal(named, &members); err != nil {
+			return nil, err
+		}
+		for name, value := range members {
+			if name != actorIDParameter {
+				values = append(values, value)
+			}
+		}
+	}
+	// A workflow can add named arguments to the struct that an earlier step has returned.
+	if merges := len(f.fields) > 0 && len(values) == 2 && string(named) != "{}"; len(values) != 1 && !merges {
+		return nil, rejectf(ErrBadValue, "%s takes one input, but got %d arguments", f.name, len(values))
+	}
+	for _, value := range values {
+		if err := decode(blobs, "the input", value, in); err != nil {
+			return nil, err
+		}
+	}
+	return in, nil
+}

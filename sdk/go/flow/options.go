@@ -1,0 +1,147 @@
+package flow
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// An Option configures a handler, a call, a step or a wait. Each option's documentation says where it
+// applies. Anywhere else, it fails the deployment or the call. The zero Option has no effect.
+type Option struct {
+	function string // the one that created it, for errors
+	name     string
+	value    any
+	applies  scope
+}
+
+// A scope is a set of the places where options are passed.
+type scope uint16
+
+const (
+	onTask scope = 1 << iota
+	onDurable
+	onMethod
+	onDurableMethod
+	onClientCall
+	onChild
+	onStep
+	onAnswer
+	onWait
+
+	onCall = onClientCall | onChild
+)
+
+// ReadOnly declares that a method changes nothing, so that it does not wait for the actor's other
+// calls. It applies to [HandleMethod].
+func ReadOnly() Option { return Option{"ReadOnly", "readonly", true, onMethod} }
+
+// Pure declares that a function has no effects outside Flow, so that "flowcli check" and "flowcli
+// reproduce" run it without asking. Nothing verifies that. It applies to [HandleTask] and [HandleMethod].
+func Pure() Option { return Option{"Pure", "pure", true, onTask | onMethod} }
+
+// Key sets an idempotency key. A repeated request with that key has no further effect, and returns the
+// first call. It applies to a [Client]'s calls, answers and asks.
+func Key(key string) Option { return Option{"Key", "key", key, onClientCall | onAnswer} }
+
+// Priority lets a call start before those with a lower priority. It applies to calls.
+func Priority(n int) Option { return Option{"Priority", "priority", n, onCall} }
+
+// Delay keeps a call from starting for d. It applies to calls.
+func Delay(d time.Duration) Option { return Option{"Delay", "delay", d, onCall} }
+
+// At keeps a call from starting before t. It applies to calls.
+func At(t time.Time) Option { return Option{"At", "at", t, onCall} }
+
+// Tag adds a tag by which a call can be found. It applies to calls, and can be repeated.
+func Tag(key, value string) Option { return Option{"Tag", "tag", [2]string{key, value}, onCall} }
+
+// Question shows a value to the user who answers an event. It applies to the waits of an [Event] or an [Ask].
+func Question(v any) Option { return Option{"Question", "question", v, onWait} }
+
+// milliseconds rounds up, because 0 often means that there is no limit.
+func milliseconds(d time.Duration) int64 {
+	return d.Milliseconds() + int64(min(max(d%time.Millisecond, 0), 1))
+}
+
+// text returns the value of a handler's setting, in the form of a command-line flag.
+func (o Option) text() string {
+	switch v := o.value.(type) {
+	case time.Duration:
+		return fmt.Sprint(milliseconds(v), "ms")
+	case []ErrorType:
+		names := make([]string, len(v))
+		for i, t := range v {
+			names[i] = string(t)
+		}
+		return strings.Join(names, ",")
+	}
+	return fmt.Sprint(o.value)
+}
+
+func (o Option) check(place scope) error {
+	if o.name != "" && o.applies&place == 0 {
+		return fmt.Errorf("the option flow.%s does not apply here", o.function)
+	}
+	return nil
+}
+
+// callOptions has the options of one request. The tags are those of the worker protocol.
+type callOptions struct {
+	Priority  int      `json:"priority,omitempty"`
+	Delay     int64    `json:"delay,omitempty"`
+	NotBefore int64    `json:"not_before,omitempty"`
+	Tags      []string `json:"tags,omitempty"`
+	Policy    object   `json:"policy,omitempty"`
+
+	key      string
+	question any
+}
+
+func readOptions(place scope, options []Option) (c callOptions, err error) {
+	for _, o := range options {
+		if err := o.check(place); err != nil {
+			return c, err
+		}
+		if !c.set(o) {
+			return c, fmt.Errorf("the option flow.%s has the invalid value %q", o.function, fmt.Sprint(o.value))
+		}
+	}
+	return c, nil
+}
+
+func (c *callOptions) set(o Option) (valid bool) {
+	n, _ := o.value.(int)
+	d, _ := o.value.(time.Duration)
+	switch o.name {
+	case "key":
+		c.key = o.value.(string)
+		return c.key != ""
+	case "tag":
+		tag := o.value.([2]string)
+		c.Tags = append(c.Tags, tag[0]+"="+tag[1])
+		return !strings.Contains(tag[0], "=")
+	case "priority":
+		c.Priority = n
+	case "delay":
+		c.Delay, c.NotBefore = max(milliseconds(d), 0), 0
+	case "at":
+		c.Delay, c.NotBefore = 0, max(o.value.(time.Time).UnixMicro(), 0)
+	case "question":
+		c.question = o.value
+	case "retries", "no_retry":
+		c.setPolicy(o.name, o.value)
+		return n >= 0 && n == int(int32(n))
+	case "retry_delay", "time_limit":
+		c.setPolicy(strings.ReplaceAll(o.name, "_", ""), milliseconds(d))
+		return d >= 0
+	}
+	return n == int(int32(n))
+}
+
+func (c *callOptions) setPolicy(name string, value any) {
+	if c.Policy == nil {
+		c.Policy = object{}
+	}
+	c.Policy[name] = value
+}

@@ -1,0 +1,52 @@
+package flow
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/elasticcode/flow/sdk/go/internal/schema"
+	"github.com/elasticcode/flow/sdk/go/internal/wire"
+)
+
+// probe responds to what flowcli asks about local code. The arguments are strings, and the first
+// names a function.
+func (a app) probe(call wire.Call) ([]byte, error) {
+	arguments := make([]string, len(call.Arguments)-1)
+	for i := range arguments {
+		if err := unmarshal(call.Arguments[i], &arguments[i]); err != nil {
+			return nil, err
+		}
+	}
+	f, last := a[arguments[0]], []byte(arguments[len(arguments)-1])
+	if f == nil {
+		return marshal(nil)
+	}
+	var misfit error
+	switch call.Function {
+	case "?describe":
+		return marshal(object{"function": a.describe(f), "pure": f.has("pure")})
+	case "?defaults": // only the names matter, because ?state_misfit checks the types
+		members := object{}
+		for _, field := range schema.Fields(f.state) {
+			members[field.Name] = nil
+		}
+		return marshal(string(mustMarshal(members)))
+	case "?unknown_fields": // merge keeps all others
+		var stored any
+		if err := unmarshal(last, &stored); err != nil {
+			return nil, err
+		}
+		return marshal(schema.UndeclaredInLists(f.state, stored))
+	case "?misfit":
+		_, misfit = f.input(emptyBlobs{}, wire.Elements(last))
+	case "?state_misfit":
+		misfit = decode(emptyBlobs{}, "the state", last, reflect.New(f.state).Interface())
+	default:
+		return nil, fmt.Errorf("%s: %w", call.Function, errors.ErrUnsupported)
+	}
+	if misfit == nil {
+		return marshal("")
+	}
+	return marshal(failureOf(misfit).Message)
+}

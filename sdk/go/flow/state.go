@@ -1,0 +1,124 @@
+package flow
+
+import (
+	"bytes"
+	"reflect"
+	"strings"
+)
+
+// A state is an actor's state during one method.
+type state struct {
+	value  any // a pointer to the user's struct
+	stored raw // nil for a new actor
+	// loaded is the JSON of value before the method. It is nil if stored can stand in for it, which
+	// saves most methods a second encoding.
+	loaded raw
+}
+
+// loadState decodes a state. Unless exact is set, another spelling of the same value counts as a change.
+func loadState(blobs blobStore, t reflect.Type, stored raw, exact bool) (s state, err error) {
+	s = state{value: reflect.New(t).Interface(), stored: stored}
+	if stored != nil && !exact && !bytes.Contains(stored, []byte(blobTag)) {
+		d := newDecoder(stored)
+		if d.DisallowUnknownFields(); d.Decode(s.value) == nil {
+			return s, nil
+		}
+		s.value = reflect.New(t).Interface()
+	}
+	if err := decode(blobs, "the actor's state", stored, s.value); err != nil {
+		return s, err
+	}
+	s.loaded, err = s.marshal()
+	return s, err
+}
+
+func (s state) marshal() (raw, error) {
+	text, err := marshal(s.value)
+	if err != nil {
+		return nil, rejectf(ErrBadResult, "cannot encode the actor's state: %v", err)
+	}
+	if text[0] != '{' {
+		return nil, rejectf(ErrBadResult, "the actor's state must be a JSON object, not %.40s", text)
+	}
+	return text, nil
+}
+
+// changed returns the state to store, or nil if the method has not changed it.
+func (s state) changed(blobs blobStore) (raw, error) {
+	text, err := s.marshal()
+	if err != nil || bytes.Equal(text, s.stored) || bytes.Equal(text, s.loaded) {
+		return nil, err
+	}
+	if s.stored != nil && s.loaded != nil {
+		text = merge(s.stored, s.loaded, text)
+	}
+	if text, err = storeBlobs(blobs, text); err == nil && len(text) > maxStored {
+		err = rejectf(ErrBadResult, "the actor's state is too large: %d bytes of JSON (limit %d); move its largest collection to a flow.StoredMap", len(text), maxStored)
+	}
+	return text, err
+}
+
+// merge applies the change from before to after to a stored value, whose decoded form was before. The
+// result keeps the members that decoding has dropped, and the handles of unchanged blobs.
+func merge(stored, before, after raw) raw {
+	if bytes.Equal(before, after) && stored != nil {
+		return stored
+	}
+	if bytes.Equal(stored, before) || bytes.HasPrefix(after, []byte("{"+blobTag)) {
+		return after
+	}
+	if s, b, a, ok := decodeAll[map[string]raw]('{', stored, before, after); ok {
+		declared := map[string]bool{} // encoding/json ignores the case of a field's name
+		for name := range b {
+			declared[strings.ToLower(name)] = true
+		}
+		for name, value := range a {
+			a[name], declared[strings.ToLower(name)] = merge(s[name], b[name], value), true
+		}
+		for name, value := range s {
+			if !declared[strings.ToLower(name)] {
+				a[name] = value
+			}
+		}
+		return mustMarshal(a)
+	}
+	if s, b, a, ok := decodeAll[[]raw]('[', stored, before, after); ok && len(s) == len(b) {
+		return mustMarshal(mergeElements(s, b, a))
+	}
+	return after
+}
+
+// mergeElements recognizes an unchanged element anywhere in a list. It recognizes a changed one only
+// if the list has kept its length, and no element has moved.
+func mergeElements(stored, before, after []raw) []raw {
+	positions, inPlace := map[string][]int{}, len(before) == len(after)
+	kept := func(i int) bool { return i < min(len(before), len(after)) && bytes.Equal(before[i], after[i]) }
+	for i, element := range before {
+		if !kept(i) {
+			positions[string(element)] = append(positions[string(element)], i)
+		}
+	}
+	var changed []int
+	for i, element := range after {
+		if from := positions[string(element)]; kept(i) {
+			after[i] = stored[i]
+		} else if len(from) > 0 {
+			after[i], positions[string(element)], inPlace = stored[from[0]], from[1:], false
+		} else {
+			changed = append(changed, i)
+		}
+	}
+	for _, i := range changed {
+		if inPlace {
+			after[i] = merge(stored[i], before[i], after[i])
+		}
+	}
+	return after
+}
+
+// decodeAll decodes three values if they all start with an opening bracket.
+func decodeAll[T any](bracket byte, x, y, z raw) (a, b, c T, ok bool) {
+	read := func(text raw, v *T) bool { return len(text) > 0 && text[0] == bracket && unmarshal(text, v) == nil }
+	ok = read(x, &a) && read(y, &b) && read(z, &c)
+	return a, b, c, ok
+}

@@ -1,0 +1,125 @@
+package flow
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+)
+
+// The limits of a node, in bytes of JSON.
+const (
+	maxValue  = 64 << 20
+	maxStored = 256 << 10 // a state, an item or a checkpoint
+)
+
+type (
+	raw    = json.RawMessage
+	object = map[string]any
+)
+
+// None is the input of a function without arguments, or the result of one without a value.
+type None struct{}
+
+// MarshalJSON returns null.
+func (None) MarshalJSON() ([]byte, error) { return []byte("null"), nil }
+
+// UnmarshalJSON discards any value.
+func (*None) UnmarshalJSON([]byte) error { return nil }
+
+// Named, embedded in an input struct, sends the struct's fields as named arguments. Use it to call a
+// function with several parameters in Python or Node.js.
+type Named struct{}
+
+func (Named) isNamed() {}
+
+// marshal is json.Marshal without the escapes for HTML. Callers pass a pointer, so that marshalers
+// with a pointer receiver apply.
+func marshal(v any) (raw, error) {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	err := e.Encode(v)
+	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), err
+}
+
+// mustMarshal encodes a value that this package has built from valid parts.
+func mustMarshal(v any) raw {
+	text, err := marshal(v)
+	if err != nil {
+		panic(err)
+	}
+	return text
+}
+
+func newDecoder(text []byte) *json.Decoder {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	return d
+}
+
+func unmarshal(text []byte, v any) error { return newDecoder(text).Decode(v) }
+
+// encode returns a value's JSON, after it has stored the value's large blobs. what names the value in
+// errors.
+func encode(blobs blobStore, what string, v any, limit int) (raw, error) {
+	text, err := marshal(v)
+	if err != nil {
+		return nil, rejectf(ErrBadResult, "cannot encode %s: %v", what, err)
+	}
+	if text, err = storeBlobs(blobs, text); err != nil {
+		return nil, err
+	}
+	if len(text) > limit {
+		return nil, rejectf(ErrBadResult, "%s is too large: %d bytes of JSON (limit %d)", what, len(text), limit)
+	}
+	return text, nil
+}
+
+// decode is the reverse of encode. An empty text leaves v unchanged.
+func decode(blobs blobStore, what string, text []byte, v any) (err error) {
+	if len(text) == 0 {
+		return nil
+	}
+	// Bytes cannot read a stored blob by itself. Named blobs are usually meant for a File, so they are
+	// loaded only if the unnamed ones were not enough.
+	err = unmarshal(text, v)
+	for round := 0; round < 2 && errors.Is(err, errStoredBlob); round++ {
+		if text, err = loadBlobs(blobs, text, round > 0); err != nil {
+			return err
+		}
+		err = unmarshal(text, v)
+	}
+	if err != nil {
+		return rejectf(ErrBadValue, "cannot decode %s: %v", what, err)
+	}
+	return nil
+}
+
+// A target is a call that has not been encoded yet.
+type target struct {
+	socket        string
+	actorID       *string
+	input         any // a pointer
+	isNone, named bool
+}
+
+func newTarget[In any](socket string, actorID *string, in In) target {
+	_, isNone := any(in).(None)
+	_, named := any(in).(interface{ isNamed() })
+	return target{socket, actorID, &in, isNone, named}
+}
+
+// arguments returns the positional arguments, followed by an object with the named ones.
+func (t target) arguments(blobs blobStore) (list []raw, err error) {
+	if t.actorID != nil {
+		list = append(list, mustMarshal(t.actorID))
+	}
+	if t.isNone {
+		return append(list, raw("{}")), nil
+	}
+	text, err := encode(blobs, "the input of "+t.socket, t.input, maxValue)
+	if err != nil || t.named && text[0] == '{' {
+		return append(list, text), err
+	}
+	return append(list, text, raw("{}")), nil
+}

@@ -1,0 +1,3 @@
+module github.com/elasticcode/flow/sdk/go
+
+go 1.24

@@ -1,0 +1,72 @@
+package api
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// The kinds of errors. Package flow documents them.
+var (
+	ErrInvalid     = errors.New("flow: invalid request")
+	ErrNotFound    = errors.New("flow: not found")
+	ErrConflict    = errors.New("flow: conflict")
+	ErrDenied      = errors.New("flow: permission denied")
+	ErrFull        = errors.New("flow: limit reached")
+	ErrGone        = errors.New("flow: no longer stored")
+	ErrUnreachable = errors.New("flow: no node completed the request")
+
+	errInternal = errors.New("flow: internal error")
+)
+
+var kinds = map[string]error{"NOT_FOUND": ErrNotFound, "CONFLICT": ErrConflict, "DENIED": ErrDenied, "EXHAUSTED": ErrFull, "GONE": ErrGone,
+	"INTERNAL": errInternal, "UNAVAILABLE": ErrUnreachable, "NOT_LEADER": ErrUnreachable, "DEADLINE": ErrUnreachable}
+
+type requestError struct {
+	kind       error
+	message    string
+	retryAfter time.Duration
+}
+
+func (e *requestError) Error() string { return "flow: " + e.message }
+func (e *requestError) Unwrap() error { return e.kind }
+
+// Errorf returns an error of one of the kinds.
+func Errorf(kind error, format string, args ...any) error {
+	return &requestError{kind: kind, message: fmt.Sprintf(format, args...)}
+}
+
+// errorOf returns the error in a response of a node or a proxy.
+func errorOf(from string, response *http.Response) error {
+	text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<20))
+	var body struct {
+		Message string
+		Details []struct {
+			Debug struct{ Kind, Op, Subject, Reason, Hint string }
+		}
+	}
+	_ = json.Unmarshal(text, &body) // a proxy's page is not JSON
+	seconds, _ := strconv.Atoi(response.Header.Get("Retry-After"))
+	e := &requestError{ErrUnreachable, fmt.Sprintf("%s: %s: %.500s", from, response.Status, cmp.Or(body.Message, string(text))), time.Duration(seconds) * time.Second}
+	switch status := response.StatusCode; {
+	case len(body.Details) > 0 && body.Details[0].Debug.Kind != "":
+		info := body.Details[0].Debug
+		e.kind, e.message = cmp.Or(kinds[info.Kind], ErrInvalid), strings.TrimPrefix(strings.TrimSpace(info.Op+" "+info.Subject)+": "+info.Reason, ": ")
+		if info.Hint != "" {
+			e.message += "; " + info.Hint
+		}
+	case status == http.StatusTooManyRequests:
+		e.kind = ErrFull
+	case status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusProxyAuthRequired:
+		e.kind = ErrDenied
+	case status == http.StatusNotImplemented, status < 499 && status != http.StatusRequestTimeout:
+		e.kind = ErrInvalid
+	}
+	return e
+}

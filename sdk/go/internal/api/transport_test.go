@@ -1,0 +1,109 @@
+package api
+
+import (
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func serve(t *testing.T, h http.HandlerFunc) string {
+	s := httptest.NewServer(h)
+	t.Cleanup(s.Close)
+	return s.URL
+}
+
+func respond(status int, body string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, body, status) }
+}
+
+func TestFailover(t *testing.T) {
+	ok, page := respond(200, `{"$flow.blob":"x"}`), respond(200, `{"status":"maintenance"}`)
+	drops := func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }
+	kind := func(name string) http.HandlerFunc { return respond(400, `{"details":[{"debug":{"kind":"`+name+`"}}]}`) }
+	for i, c := range []struct {
+		nodes []http.HandlerFunc
+		want  error
+	}{
+		{[]http.HandlerFunc{drops, page, respond(502, "<html>"), kind("NOT_LEADER"), ok}, nil},
+		{[]http.HandlerFunc{page}, ErrUnreachable},
+		{[]http.HandlerFunc{kind("NOT_FOUND"), ok}, ErrNotFound},
+		{[]http.HandlerFunc{respond(401, ""), ok}, ErrDenied},
+		{[]http.HandlerFunc{respond(302, ""), ok}, ErrInvalid},
+		{[]http.HandlerFunc{kind("EXHAUSTED"), respond(429, "")}, ErrFull},
+		{[]http.HandlerFunc{drops, kind("EXHAUSTED")}, ErrUnreachable}, // the first node may have accepted it
+	} {
+		transport := Transport{Config: Config{Token: "test", RetryTimeout: time.Nanosecond}}
+		for _, h := range c.nodes {
+			transport.Config.Addresses = append(transport.Config.Addresses, serve(t, h))
+		}
+		if err := transport.Post(t.Context(), Request{Method: "Tasks/Run"}, new(upload)); !errors.Is(err, c.want) {
+			t.Errorf("case %d: got %v, want %v", i, err, c.want)
+		}
+	}
+}
+
+func TestADownloadResumesUnlessItsBlobIsDamaged(t *testing.T) {
+	const data = "0123456789"
+	whole := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		http.ServeContent(w, r, "", time.Time{}, strings.NewReader(data))
+	})
+	for cut, succeeds := range map[int]bool{4: true, len(data) - 1: false} {
+		transport := Transport{Config: Config{Token: "test", Addresses: []string{serve(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Length", fmt.Sprint(len(data)))
+			io.WriteString(w, data[:cut])
+		}), whole}}}
+		if got, err := io.ReadAll(transport.Download(t.Context(), BlobPath+"a/b", int64(len(data)))); (err == nil) != succeeds || succeeds && string(got) != data {
+			t.Errorf("cut at %d: got %q, %v", cut, got, err)
+		}
+	}
+}
+
+func TestCredentialsAndDiscovery(t *testing.T) {
+	echo := func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "%q", r.Header.Get("Authorization")) }
+	plain, taken, secure, home := serve(t, echo), serve(t, echo), httptest.NewTLSServer(http.HandlerFunc(echo)), t.TempDir()
+	defer secure.Close()
+	write := func(name string, v any) string {
+		text, _ := json.Marshal(v)
+		file := filepath.Join(home, "elasticflow", name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, text, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		return file
+	}
+	write("credentials", []login{
+		{Addresses: []string{secure.Listener.Addr().String()}, Token: "stored", Authority: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw}))},
+		{Addresses: []string{strings.TrimPrefix(taken, "http://")}, Token: "stored", Listeners: []int{os.Getuid() + 1}},
+	})
+	write("node.json", map[string]any{"api": secure.URL, "pid": os.Getpid()})
+	t.Setenv("XDG_CONFIG_HOME", home)
+	t.Setenv("XDG_RUNTIME_DIR", home)
+	for _, c := range []struct {
+		address, api, token, file, want string
+		err                             error
+	}{
+		{want: "Bearer stored"},
+		{api: plain},
+		{api: plain, token: "flow_worker_1", want: "Bearer flow_worker_1"},
+		{address: secure.URL, api: plain, token: "flow_worker_1", want: "Bearer stored"},
+		{address: plain, file: write("token", 42), want: "Bearer 42"},
+		{address: taken, err: ErrDenied},
+		{address: "no-port", err: ErrInvalid},
+	} {
+		t.Setenv("FLOW_API", c.api)
+		t.Setenv("FLOW_TOKEN", c.token)
+		t.Setenv("FLOW_TOKEN_FILE", c.file)
+		transport, got := Transport{Config: Config{Addresses: strings.Fields(c.address)}}, ""
+		if err := transport.Post(t.Context(), Request{Method: "Access/WhoAmI"}, &got); got != c.want || !errors.Is(err, c.err) {
+			t.Errorf("%+v: got %q, %v", c, got, err)
+		}
+	}
+}

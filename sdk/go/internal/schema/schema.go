@@ -1,0 +1,201 @@
+// Package schema describes how encoding/json represents Go types.
+package schema
+
+import (
+	"cmp"
+	"encoding"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+)
+
+// maxDepth limits the nesting of a schema, and so its size.
+const maxDepth = 6
+
+// A Field is a member of a struct's JSON object.
+type Field struct {
+	Name string
+	Type reflect.Type
+}
+
+// Indirect removes the pointers from a type.
+func Indirect(t reflect.Type) reflect.Type {
+	for t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	return t
+}
+
+func implements[I any](t reflect.Type) bool {
+	return reflect.PointerTo(t).Implements(reflect.TypeFor[I]())
+}
+
+// isCustom reports whether a type has its own JSON form.
+func isCustom(t reflect.Type) bool {
+	return implements[json.Marshaler](t) || implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
+}
+
+// Fields returns the members of a struct, including those of its embedded structs. It returns nil for
+// other types, and for a struct with its own JSON form.
+func Fields(t reflect.Type) (fields []Field) {
+	if t = Indirect(t); t.Kind() != reflect.Struct || isCustom(t) {
+		return nil
+	}
+	structs := []reflect.Type{t} // the shallowest come first, and their names win
+	for s := 0; s < len(structs); s++ {
+		for i := range structs[s].NumField() {
+			f := structs[s].Field(i)
+			tag := strings.Split(f.Tag.Get("json"), ",")
+			name := cmp.Or(tag[0], f.Name)
+			switch {
+			case isIgnored(f) || !f.IsExported() && !isEmbeddedStruct(f):
+			case isEmbeddedStruct(f) && tag[0] == "":
+				if !slices.Contains(structs, Indirect(f.Type)) {
+					structs = append(structs, Indirect(f.Type))
+				}
+			case slices.ContainsFunc(fields, func(other Field) bool { return other.Name == name }):
+			case slices.Contains(tag[1:], "string"):
+				fields = append(fields, Field{name, reflect.TypeFor[*string]()})
+			default:
+				fields = append(fields, Field{name, f.Type})
+			}
+		}
+	}
+	return fields
+}
+
+func isIgnored(f reflect.StructField) bool { return f.Tag.Get("json") == "-" || f.Name == "_" }
+
+func isEmbeddedStruct(f reflect.StructField) bool {
+	return f.Anonymous && Indirect(f.Type).Kind() == reflect.Struct
+}
+
+// Unexported returns the name of a field at any depth whose value JSON would silently drop, or "".
+func Unexported(t reflect.Type) string { return unexported(t, map[reflect.Type]bool{}) }
+
+func unexported(t reflect.Type, seen map[reflect.Type]bool) string {
+	if seen[t] || isCustom(t) {
+		return ""
+	}
+	seen[t] = true
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		return unexported(t.Elem(), seen)
+	case reflect.Struct:
+		for i := range t.NumField() {
+			if f := t.Field(i); isIgnored(f) {
+				continue
+			} else if !f.IsExported() && (!f.Anonymous || f.Type.Kind() != reflect.Struct) {
+				return t.String() + "." + f.Name
+			} else if name := unexported(f.Type, seen); name != "" {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+// UndeclaredInLists returns the members inside the lists of a decoded JSON value that t does not declare.
+func UndeclaredInLists(t reflect.Type, v any) []string {
+	return slices.Compact(slices.Sorted(slices.Values(undeclared(t, v, false))))
+}
+
+func undeclared(t reflect.Type, v any, inList bool) (names []string) {
+	t = Indirect(t)
+	if elements, ok := v.([]any); ok && jsonType(t) == "array" {
+		for _, element := range elements {
+			names = append(names, undeclared(t.Elem(), element, true)...)
+		}
+	}
+	if members, ok := v.(map[string]any); ok && jsonType(t) == "object" {
+		fields := Fields(t)
+		for name, member := range members {
+			switch i := slices.IndexFunc(fields, func(f Field) bool { return strings.EqualFold(f.Name, name) }); {
+			case t.Kind() == reflect.Map:
+				names = append(names, undeclared(t.Elem(), member, inList)...)
+			case i >= 0:
+				names = append(names, undeclared(fields[i].Type, member, inList)...)
+			case inList:
+				names = append(names, t.Name()+"."+name)
+			}
+		}
+	}
+	return names
+}
+
+// jsonType returns the name in JSON Schema of a type that is no pointer, or "" if it allows any value.
+func jsonType(t reflect.Type) string {
+	switch kind := t.Kind(); {
+	case t == reflect.TypeFor[json.Number]():
+		return "number"
+	case t == reflect.TypeFor[time.Time]():
+		return "string"
+	case implements[json.Marshaler](t) || implements[json.Unmarshaler](t):
+		return ""
+	case kind == reflect.String, isCustom(t), kind == reflect.Slice && t.Elem() == reflect.TypeFor[byte]():
+		return "string"
+	case kind == reflect.Bool:
+		return "boolean"
+	case kind >= reflect.Int && kind <= reflect.Uintptr:
+		return "integer"
+	case kind == reflect.Float32, kind == reflect.Float64:
+		return "number"
+	case kind == reflect.Slice, kind == reflect.Array:
+		return "array"
+	case kind == reflect.Map, kind == reflect.Struct:
+		return "object"
+	}
+	return ""
+}
+
+func isNullable(t reflect.Type) bool {
+	return t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map
+}
+
+var annotations = map[string]string{"string": "str", "boolean": "bool", "integer": "int", "number": "float", "array": "list", "object": "dict"}
+
+// Annotation returns a parameter's type as a manifest writes it, or "" if it allows any value.
+func Annotation(t reflect.Type) string {
+	name := annotations[jsonType(Indirect(t))]
+	if name == "list" {
+		if element := Indirect(t).Elem(); !isNullable(element) && Annotation(element) != "" {
+			name += "[" + Annotation(element) + "]"
+		}
+	}
+	if name != "" && isNullable(t) {
+		name += " | None"
+	}
+	return name
+}
+
+// Of returns a type's JSON Schema.
+func Of(t reflect.Type) map[string]any { return schemaOf(t, nil) }
+
+func schemaOf(declared reflect.Type, outer []reflect.Type) map[string]any {
+	t := Indirect(declared)
+	name := jsonType(t)
+	if name == "" || len(outer) == maxDepth || slices.Contains(outer, t) {
+		return map[string]any{}
+	}
+	s := map[string]any{"type": name}
+	switch outer = append(outer, t); {
+	case t == reflect.TypeFor[time.Time]():
+		s["format"] = "date-time"
+	case name == "array":
+		s["items"] = schemaOf(t.Elem(), outer)
+	case name == "object" && t.Kind() == reflect.Map:
+		s["additionalProperties"] = schemaOf(t.Elem(), outer)
+	case name == "object":
+		properties := map[string]any{}
+		for _, f := range Fields(t) {
+			properties[f.Name] = schemaOf(f.Type, outer)
+		}
+		s["properties"] = properties
+	}
+	if isNullable(declared) {
+		return map[string]any{"anyOf": []any{s, map[string]any{"type": "null"}}}
+	}
+	return s
+}

@@ -1,0 +1,162 @@
+// Package wire is a worker's side of the frames and the shared memory in
+// docs/internals/worker-protocol.md of Flow's repository.
+package wire
+
+import (
+	"encoding/binary"
+	"strings"
+	"time"
+)
+
+// The types of frames from the node.
+const (
+	FrameCall     = 1
+	FrameHello    = 2
+	FrameCancel   = 3
+	FrameStays    = 4 // a call that is never recalled
+	FrameAppended = 5
+	FramePage     = 20
+)
+
+// The types of frames to the node.
+const (
+	FrameReady    = 1
+	FrameBegun    = 2
+	frameResult   = 3
+	frameDone     = 4
+	FrameLeft     = 5
+	FrameLend     = 6
+	FrameWant     = 7
+	FrameSaid     = 9
+	FrameWaits    = 10
+	FrameGoes     = 11
+	frameChanges  = 13
+	FrameAppend   = 14
+	FrameProgress = 15
+	FrameBlob     = 16
+	FrameRead     = 20
+)
+
+// An Outcome says how an attempt has ended.
+type Outcome byte
+
+// The outcomes.
+const (
+	OK          Outcome = 1
+	Failed      Outcome = 2
+	Interrupted Outcome = 5
+	Rejected    Outcome = 6 // a failure that is never retried
+	Suspended   Outcome = 7
+	Stalled     Outcome = 8
+	Cancelled   Outcome = 9
+	Missed      Outcome = 101
+)
+
+// A Frame is a message from the node.
+type Frame struct {
+	Type byte
+	Body []byte
+}
+
+// Seq returns the sequence number of the call that the frame belongs to.
+func (f Frame) Seq() uint64 { return binary.BigEndian.Uint64(f.Body) }
+
+// Uint32 encodes a length.
+func Uint32(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }
+
+// Uint64 encodes a sequence number or a count.
+func Uint64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
+
+// Hello is the body of the first frame.
+type Hello struct {
+	App, Blobs        string
+	Together, Checked bool
+	LogMarks          bool `json:"log_marks"`
+	MaxLog            int  `json:"max_log"`
+	MaxResult         int  `json:"max_result"`
+	MaxTraceback      int  `json:"max_traceback"`
+	// Local is set if flowcli runs the worker.
+	Local *struct {
+		Manifest string // the file to write it to
+		LoadOnly bool   `json:"load_only"`
+	}
+}
+
+// A Call is a decoded call frame.
+type Call struct {
+	Seq                                   uint64
+	ID, Tracking, Function, Socket, Trace string
+	Attempt, Tries, MaxRetries            int
+	Arguments                             [][]byte // the positional ones, and then an object with the named ones
+	Context                               []byte   // may be nil
+}
+
+// Call decodes a call frame.
+func (f Frame) Call() Call {
+	const header, targetHeader = 8 + 36 + 36 + 4, 4 + 2 + 4*2
+	target := f.Body[header:][:binary.BigEndian.Uint32(f.Body[header-4:])]
+	number := func(at int) int { return int(binary.BigEndian.Uint16(target[at:])) }
+	ids, names := string(f.Body[8:header-4]), string(target[targetHeader:])
+	c := Call{Seq: f.Seq(), ID: ids[:36], Tracking: ids[36:], Function: names[:number(4)], Arguments: Elements(f.Body[header+len(target):]),
+		Attempt: int(binary.BigEndian.Uint32(target)), Tries: number(6), MaxRetries: number(12)}
+	c.Socket, c.Trace, _ = strings.Cut(names[number(4):], "\x00")
+	c.Trace, _, _ = strings.Cut(c.Trace, "\x00")
+	if name, ok := strings.CutPrefix(c.Function, "@"); ok {
+		last := len(c.Arguments) - 1
+		c.Function, c.Context, c.Arguments = name, c.Arguments[last], c.Arguments[:last]
+	}
+	return c
+}
+
+// Elements splits a valid JSON array that is not empty. It is several times as fast as decoding it.
+func Elements(array []byte) [][]byte {
+	elements := make([][]byte, 0, 4)
+	start, depth := 1, 0
+	for i := 1; i < len(array)-1; i++ {
+		switch array[i] {
+		case '"':
+			for i++; array[i] != '"'; i++ {
+				if array[i] == '\\' {
+					i++
+				}
+			}
+		case '[', '{':
+			depth++
+		case ']', '}':
+			depth--
+		case ',':
+			if depth == 0 {
+				elements, start = append(elements, array[start:i]), i+1
+			}
+		}
+	}
+	return append(elements, array[start:len(array)-1])
+}
+
+// A Response ends an attempt.
+type Response struct {
+	Outcome                   Outcome
+	Result                    []byte // for a failure, its retry delay and details
+	Changes, Log              []byte
+	Types, Message, Traceback string
+}
+
+// Respond buffers the frames that end an attempt.
+func (l *Link) Respond(seq uint64, started time.Time, r Response) {
+	if r.Changes != nil {
+		l.Buffer(frameChanges, Uint64(seq), r.Changes)
+	}
+	head := make([]byte, 1, 64)
+	for _, n := range [...]uint64{seq, uint64(started.UnixNano()), uint64(time.Now().UnixNano())} {
+		head = binary.BigEndian.AppendUint64(head, n)
+	}
+	if r.Outcome == OK && len(r.Log) == 0 {
+		l.Buffer(frameResult, head, r.Result)
+		return
+	}
+	head = append(head, byte(r.Outcome))
+	for _, n := range [7]int{len(r.Result), len(r.Log), len(r.Types), len(r.Message), len(r.Traceback)} {
+		head = binary.BigEndian.AppendUint32(head, uint32(n))
+	}
+	l.Buffer(frameDone, head, r.Result, r.Log, []byte(r.Types+r.Message+r.Traceback))
+}
