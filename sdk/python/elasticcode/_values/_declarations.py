@@ -16,12 +16,12 @@ from ._constraints import Constrained
 from ._containers import Collection
 from ._differences import difference
 from ._introspection import signature_of
-from ._models import Model
-from ._records import Record
+from ._models import Adapted, Model
+from ._records import Record, Struct
 from ._registry import REGISTERED
 from ._rejection import Rejected
 from ._tags import is_blob, is_data
-from ._types import ANY, DRY, Anything, Changed, Misfit, NeedsSpelling, Reading, Type, Unreadable, Unsupported, article, same, walk
+from ._types import ANY, DRY, Anything, Changed, Misfit, NeedsSpelling, Parsed, Reading, Type, Unreadable, Unsupported, article, same, walk
 from ._unions import Union
 from ._unknown_fields import UnknownFields
 from ._wrappers import keeps_positions
@@ -97,7 +97,7 @@ class Declaration:
             self.other_positional = parameter
         elif declared.kind is declared.VAR_KEYWORD:
             self.other_named = parameter
-        elif not (self._is_wrapped and isinstance(parameter.type, Unsupported)):  # otherwise the decorator must be supplying it
+        elif not (self._is_wrapped and _seems_supplied(parameter.type, self.edition)):
             if declared.kind is not declared.KEYWORD_ONLY:
                 self.positional.append(parameter)
                 self._all_positional.append(parameter)
@@ -106,7 +106,7 @@ class Declaration:
         else:
             self.named[parameter.name] = parameter._replace(required=False)
             if declared.kind is not declared.KEYWORD_ONLY:
-                self._all_positional.append(parameter if self.edition >= 3 else parameter._replace(type=ANY))
+                self._all_positional.append(parameter._replace(type=ANY) if self.edition < 3 and isinstance(parameter.type, Unsupported) else parameter)
 
     def _filled(self, count: int, named: abc.Container[str]) -> list[Parameter]:
         """Returns the parameters for a number of positional arguments."""
@@ -277,6 +277,16 @@ def parse_spelled(text: str | bytes) -> tuple[Any, dict[int, str]]:
         return number
 
     return json.loads(text, parse_float=parse), spellings
+
+
+def _seems_supplied(declared: Type, edition: int) -> bool:
+    """Reports whether a decorator must be supplying a parameter, because callers cannot send its type.
+
+    Programs of edition 2 also rely on that for the types that it did not support at first.
+    """
+    if isinstance(declared, Parsed):
+        return edition < 3 and declared.classes[0].__module__ == "ipaddress"
+    return isinstance(declared, Unsupported) or edition < 3 and isinstance(declared, (Struct, Adapted))
 
 
 def _element(declared: Type, edition: int) -> Type:

@@ -1,10 +1,13 @@
 """All editions with numpy, pandas, pydantic, attrs and msgspec. `make data` installs the packages and runs this file."""
 
+import functools
 import sys
 import unittest
 from datetime import date
+from ipaddress import IPv4Address
 from pathlib import Path
 
+import attrs
 import numpy as np
 import numpy.typing as npt
 import pandas as pd
@@ -35,6 +38,22 @@ class Locally(test_value_comparison.Locally):
 class OnANode(test_value_comparison.OnANode):
     samples = SAMPLES
     preamble = f"import site; site.addsitedir({str(Path(np.__file__).parents[1])!r})"  # the workers use the same packages
+
+
+class Decorated(unittest.TestCase):
+    def test_in_edition_2_a_decorator_can_supply_the_types_that_were_added_later(self):
+        for supplied in (attrs.make_class("Database", ["url"]), pydantic.HttpUrl, IPv4Address):
+
+            def report(source: supplied, day: date, limit: int = 10): ...
+
+            wrapper = functools.wraps(report)(lambda *args: report(None, *args))
+            self.assertEqual(Declaration(wrapper).read_arguments(["2026-03-01", 5], {}), ([date(2026, 3, 1), 5], {}))
+
+    def test_a_caller_can_send_those_types_too(self):
+        def ping(host: IPv4Address, count: int): ...
+
+        wrapper = functools.wraps(ping)(lambda *args: ping(*args))
+        self.assertEqual(Declaration(wrapper).read_arguments(["127.0.0.1", 5], {}), ([IPv4Address("127.0.0.1"), 5], {}))
 
 
 class Login(pydantic.BaseModel):
