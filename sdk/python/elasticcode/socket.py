@@ -139,16 +139,17 @@ class Socket(Sockets, Generic[P, R]):
         return _editions.of(self.name, patience=self._enqueue_timeout)
 
     def _omits_unset(self) -> bool:
-        return _editions.omits_unset([self.name], self._enqueue_timeout)
+        return _editions.omits_unset([self.name])
 
     def _check(self, a: Sequence[Any], k: Mapping[str, Any]) -> None:
         if self._declared is not None:
-            self._declared.check(a, k, self._enqueue_timeout if self._connection is None else None)
+            self._declared.check(a, k, may_ask=self._connection is None)
 
     def run(self, *a: P.args, **k: P.kwargs) -> R:
         """Calls the function, waits, and returns its value or raises its exception."""
         _children.forbid_blocking()
-        return self._typed(_dispatch.run(*self._request(a, k))).get()
+        request, data, _ = _editions.within(self._enqueue_timeout, self._request, a, k)
+        return self._typed(_dispatch.run(request, data)).get()
 
     __call__ = run
 
@@ -163,7 +164,7 @@ class Socket(Sockets, Generic[P, R]):
         """
         if self._connection is not None:
             return self._typed(_transactions.insert(self._connection, self._row(a, k)))
-        return self._typed(_dispatch.enqueue(*self._request(a, k), self._enqueue_timeout))
+        return self._typed(_dispatch.enqueue(*_editions.within(self._enqueue_timeout, self._request, a, k)))
 
     async def aenqueue(self, *a: P.args, **k: P.kwargs) -> Result[R]:
         """Like `enqueue()`, without blocking the event loop. Concurrent calls share requests, and the time that a call

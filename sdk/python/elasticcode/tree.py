@@ -159,7 +159,7 @@ class Tree(Generic[R]):
     @_hints.advises(_hints.FOR_SENDING)
     def enqueue(self, *given: Any, key: str | None = None) -> Result[R]:
         """Sends the workflow, and returns once it is durable. It raises the same errors as `Socket.enqueue()`."""
-        return _dispatch.enqueue(*self._request(given, key), self._enqueue_timeout)
+        return _dispatch.enqueue(*_editions.within(self._enqueue_timeout, self._request, given, key))
 
     async def aenqueue(self, *given: Any, key: str | None = None) -> Result[R]:
         """Like `enqueue()`, without blocking the event loop."""
@@ -169,7 +169,7 @@ class Tree(Generic[R]):
     def run(self, *given: Any, key: str | None = None) -> R:
         """Sends the workflow, waits, and returns its value or raises its error."""
         _children.forbid_blocking()
-        result: Result[R] = _dispatch.enqueue(*self._request(given, key), _client.RETRY_TIMEOUT)
+        result: Result[R] = _dispatch.enqueue(*_editions.within(_client.RETRY_TIMEOUT, self._request, given, key))
         return result.get()
 
     def _request(self, given: Sequence[Any], key: str | None) -> tuple[dict[str, Any], str | None]:
@@ -192,7 +192,7 @@ class Tree(Generic[R]):
         return _editions.of_any(_input.sockets(self.document))
 
     def _omits_unset(self) -> bool:
-        return _editions.omits_unset(_input.sockets(self.document), self._enqueue_timeout)
+        return _editions.omits_unset(_input.sockets(self.document))
 
     def with_input(self, value: Any) -> Tree[R]:
         """Returns a copy of this tree that has `value` as the input of its first part.

@@ -8,12 +8,15 @@ from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
+from fake_node import WAIT, WithFakeNode, node_error, status  # noqa: E402
+
 from elasticcode import NotFound, Refused, Socket, Unreachable, pipeline, switch  # noqa: E402
 from elasticcode._transport import _client, _editions  # noqa: E402
 
 
 def names(day: date) -> list[str]: ...
 def due() -> date: ...
+def total(numbers: list[int]) -> int: ...
 
 
 class Editions(unittest.TestCase):
@@ -50,12 +53,6 @@ class Editions(unittest.TestCase):
         with self.assertRaises(Unreachable):
             self.data("b", {1})
 
-    def test_the_rules_of_edition_3_wait_for_an_unreachable_network_only_once(self):
-        self.ask.side_effect = [Unreachable("down"), Unreachable("down"), {"edition": 2, "projectEdition": 3}]
-        with self.assertLogs("elasticcode"):
-            self.assertEqual([_editions.is_third("a", 5) for _ in range(4)], [False, False, True, True])
-        self.assertEqual([call.kwargs["patience"] for call in self.ask.call_args_list], [5, 0, 0])
-
     def test_an_older_node_has_edition_1(self):
         self.ask.side_effect = _client.Unsupported()
         self.assertEqual(Socket(due)._declared.decode('"2026-03-01"', None), "2026-03-01")
@@ -68,3 +65,38 @@ class Editions(unittest.TestCase):
         self.ask.side_effect = lambda _, request, **__: {"edition": 2 if request["socket"] == "new" else 1}
         tree = pipeline([Socket("old").map(), switch([("true", Socket("new"))])])
         self.assertEqual(tree._request([{1}], None)[1], "[1]")
+
+
+class Outages(WithFakeNode):
+    """Only edition 3 refuses a tuple for a list."""
+
+    third = staticmethod(status(200, '{"edition": 2, "projectEdition": 3}'))
+
+    def test_submit_leaves_the_retries_to_a_thread(self):
+        def after_release(handler):
+            self.node.until(lambda: self.node.released)
+            self.third(handler)
+
+        self.node.always["GetEdition"] = after_release
+        with mock.patch.object(_editions, "_BRIEF_WAIT", 0.01), self.assertLogs("elasticcode"):
+            for n in range(20):
+                Socket(total).submit((n,))
+        self.node.until(lambda: len(self.node.calls) == 20)
+        self.assertLessEqual(len(self.node.bodies("GetEdition")), 2)
+        self.node.release()
+        _editions._retries[_client.current()].join(WAIT)
+        self.assertRaises(Refused, Socket(total).submit, (1,))
+
+    def test_enqueue_retries_the_request(self):
+        self.node.faults["GetEdition"] += [node_error("UNAVAILABLE"), self.third]
+        self.assertRaises(Refused, Socket(total).options(enqueue_timeout=WAIT).enqueue, (1,))
+
+    def test_the_request_counts_toward_the_timeout(self):
+        self.node.always["GetEdition"] = status(200, '{"edition": 2}')
+        self.assertLess(_editions.within(WAIT, Socket(total)._request, [(1,)], {})[2], WAIT)
+
+    def test_a_refused_request_does_not_fail_the_call(self):
+        self.node.always["GetEdition"] = status(405)
+        with self.assertLogs("elasticcode"):
+            Socket(total).enqueue((1,))
+        self.assertEqual(len(self.node.calls), 1)

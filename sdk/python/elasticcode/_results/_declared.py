@@ -44,15 +44,15 @@ class Declared:
 
         return self._is_task and result_converter(self._function) or (lambda value: value)
 
-    def check(self, positional: Sequence[Any], named: Mapping[str, Any], patience: float | None) -> None:
-        """Raises Refused if an argument would arrive different. If patience is None, edition 3 alone causes no request."""
+    def check(self, positional: Sequence[Any], named: Mapping[str, Any], may_ask: bool) -> None:
+        """Raises Refused if an argument would arrive different. Without may_ask, edition 3 alone causes no request."""
         if SCALARS.issuperset(map(type, positional)) and (not named or SCALARS.issuperset(map(type, named.values()))):
             return
         edition = _editions.cached(self._socket)
         reason = "" if edition == 1 else self._declaration(edition or 3).check_arguments(positional, named)
         if not edition and (reason or self._has_choice):  # otherwise edition 2 refuses nothing either
             earlier = self._declaration(2).check_arguments(positional, named)
-            edition = _editions.of(self._socket) if earlier else 3 if reason and patience is not None and _editions.is_third(self._socket, patience) else 1
+            edition = _editions.of(self._socket) if earlier else 3 if reason and may_ask and _editions.is_third(self._socket) else 1
             reason = ("", earlier, reason)[min(edition, 3) - 1]
         if reason:
             raise Refused(reason)

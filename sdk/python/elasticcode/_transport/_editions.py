@@ -6,17 +6,23 @@ the editions differ for a value.
 
 from __future__ import annotations
 
+import threading
 import time
 from collections.abc import Iterable, Mapping
-from typing import NamedTuple
-from weakref import WeakKeyDictionary, WeakSet
+from contextlib import suppress
+from contextvars import ContextVar
+from functools import partial
+from typing import Any, Callable, NamedTuple
+from weakref import WeakKeyDictionary
 
 from .._values import _edition
-from ..errors import Denied, NotFound, Unreachable
+from ..errors import Denied, FlowError, NotFound, Unreachable
 from . import _client
 
 _LIFETIME = 60.0  # seconds for which an answer is cached
 _MAX_CACHED = 10_000  # sockets of one network
+_BRIEF_WAIT = 1.0  # seconds
+_LOOKUP_SHARE = 0.8  # of a timeout; the call itself needs the rest
 
 
 class _Answer(NamedTuple):
@@ -27,7 +33,8 @@ class _Answer(NamedTuple):
 
 _FIRST = _Answer(1, {})
 _cache: WeakKeyDictionary[_client.Network, dict[str, _Answer]] = WeakKeyDictionary()
-_unreachable: WeakSet[_client.Network] = WeakSet()
+_retries: WeakKeyDictionary[_client.Network, threading.Thread] = WeakKeyDictionary()
+_budget = ContextVar("budget", default=0.0)  # seconds for which is_third() may still wait
 
 
 def of(socket: str, network: _client.Network | None = None, patience: float = _client.RETRY_TIMEOUT) -> int:
@@ -37,30 +44,59 @@ def of(socket: str, network: _client.Network | None = None, patience: float = _c
     return _ask(socket, network or _client.current(), patience).edition
 
 
-def is_third(socket: str, patience: float) -> bool:
-    """Reports whether a socket has edition 3. Earlier editions buffer their calls during an outage, so it waits for an
-    unreachable network only once, and does not raise.
+def within(timeout: float, encode: Callable[..., tuple[dict[str, Any], str | None]], *args: Any) -> tuple[dict[str, Any], str | None, float]:
+    """Encodes a call whose sender waits for a node anyway, so is_third() may use most of its timeout.
+
+    Returns the request, its data, and the rest of the timeout.
+    """
+    budget = _LOOKUP_SHARE * timeout
+    token = _budget.set(budget)
+    try:
+        return (*encode(*args), timeout - (budget - _budget.get()))
+    finally:
+        _budget.reset(token)
+
+
+def is_third(socket: str) -> bool:
+    """Reports whether a socket has edition 3. It does not raise, because earlier editions buffer calls during an outage.
+
+    Outside within(), it tries each address once and briefly. After a failure, a thread retries instead of the callers.
     """
     if known := cached(socket):
         return known >= 3
-    network = _client.current()
-    try:
-        edition = of(socket, network, 0 if network in _unreachable else patience)
-    except Unreachable:
-        if network not in _unreachable:
-            import logging  # slow to import
+    network, budget, began = _client.current(), _budget.get(), time.monotonic()
+    is_retrying = network in _retries and _retries[network].is_alive()
+    if budget > 0 or not is_retrying:
+        limits: dict[str, Any] = {"deadline": began + budget} if budget > 0 else {"silence": _BRIEF_WAIT}
+        try:
+            return _read(socket, network, lambda *request: _client.Request(network, *request, retry_for=0, **limits).run()).edition >= 3
+        except FlowError as error:
+            if not is_retrying:
+                _retry_in_background(socket, network, error)
+        finally:
+            if budget > 0:
+                _budget.set(max(budget - (time.monotonic() - began), 0.0))
+    return _cache.get(network, {}).get(socket, _FIRST).edition >= 3
 
-            logging.getLogger("elasticcode").warning("cannot read the edition of %s, so the rules of edition 3 do not apply until a node responds", socket)
-            _unreachable.add(network)
-        return False
-    _unreachable.discard(network)
-    return edition >= 3
+
+def _retry_in_background(socket: str, network: _client.Network, error: FlowError) -> None:
+    import logging  # slow to import
+
+    def retry() -> None:
+        with suppress(FlowError):
+            _read(socket, network, network.ask)
+
+    if socket not in _cache[network]:
+        logging.getLogger("elasticcode").warning("cannot read the edition of %s, so the rules of edition 3 do not apply until a node responds: %s", socket, error)
+    thread = _retries[network] = threading.Thread(target=retry, name="elasticcode-edition", daemon=True)
+    with suppress(RuntimeError):  # the interpreter is exiting
+        thread.start()
 
 
-def omits_unset(sockets: Iterable[str], patience: float) -> bool:
+def omits_unset(sockets: Iterable[str]) -> bool:
     """Reports whether the arguments for some sockets omit the unset fields of pydantic models."""
     for socket in sockets:
-        if is_third(socket, patience):
+        if is_third(socket):
             return True
         _edition.warn(f"{socket}: models", "the unset fields of an argument stay unset")
     return False
@@ -73,20 +109,31 @@ def tables(socket: str, patience: float) -> Mapping[str, int]:
 
 
 def _ask(socket: str, network: _client.Network, patience: float) -> _Answer:
-    known = _cache.setdefault(network, {})
-    answer = known.get(socket)
+    answer = _cache.get(network, {}).get(socket)
     if answer and time.monotonic() < answer.expiry:
         return answer
     try:
-        response = network.ask("Tasks/GetEdition", {"socket": socket}, patience=0 if answer else patience)
+        return _read(socket, network, partial(network.ask, patience=0 if answer else patience))
+    except Unreachable:
+        if not answer:
+            raise
+    return _store(socket, network, answer)
+
+
+def _read(socket: str, network: _client.Network, send: Callable[[str, dict[str, Any]], dict[str, Any]]) -> _Answer:
+    known = _cache.setdefault(network, {})
+    try:
+        response = send("Tasks/GetEdition", {"socket": socket})
         answer = _Answer(int(response.get("projectEdition") or response.get("edition", 1)), response.get("tables", {}))
     except _client.Unsupported:
         answer = _FIRST
     except (NotFound, Denied):  # the call itself reports these
-        return answer or _FIRST
-    except Unreachable:
-        if not answer:
-            raise
+        return known.get(socket, _FIRST)
+    return _store(socket, network, answer)
+
+
+def _store(socket: str, network: _client.Network, answer: _Answer) -> _Answer:
+    known = _cache[network]
     if len(known) >= _MAX_CACHED:
         known.clear()
     known[socket] = answer._replace(expiry=time.monotonic() + _LIFETIME)

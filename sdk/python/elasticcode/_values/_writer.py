@@ -267,7 +267,12 @@ class Writer:
         return dumped
 
     def _omitted(self, model: Any) -> dict[Any, Any]:
-        return unset if self.omits_unset is not None and (unset := unset_fields(model)) and self.omits_unset() else {}
+        if self.omits_unset is None or not (unset := unset_fields(model)):
+            return {}
+        if self.omits_unset():
+            return unset
+        self.omits_unset = None  # the value's other models need neither a search nor a request
+        return {}
 
     def _writes_itself(self, value: Any, failed: bool) -> bool:
         """Reports whether pydantic would reject or change a field's value, or write it in no particular order."""
