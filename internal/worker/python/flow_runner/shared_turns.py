@@ -10,19 +10,20 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop, Future
     from contextvars import Context
+    from typing import Any
 
     from .attempts import Attempt
-    from .concurrency import Call, Turn
 
 
 class SharedTurns:
     """The turns and steps of one durable call queue behind each other, so that only the first has to replay."""
 
-    def __init__(self, loop: AbstractEventLoop, turn: Turn):
+    def __init__(self, loop: AbstractEventLoop, turn: Any):
+        """turn is a concurrency.Turn, and each call is a concurrency.Call. That module imports this one."""
         self.loop, self.turn = loop, turn
         self.queues: dict[bytes, deque[tuple]] = {}  # by the durable call's ID
 
-    def run(self, call: Call, attempt: Attempt, context: Context) -> Future:
+    def run(self, call: Any, attempt: Attempt, context: Context) -> Future:
         step = attempt.context.get("step")
         key, ended = step["parent"].encode() if step else attempt.call, self.loop.create_future()
         if key not in self.queues:
