@@ -98,6 +98,9 @@ func Suspend(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		rec.State, rec.Session, rec.Slot, rec.Started = messages.CallState_QUEUED, "", "", 0
 		stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
 		ctx.Enter(k, rec.State, rec.Size)
+	case rec.RetryAt != 0: // see postponeSimilar
+		timer.Drop(ctx.Tx, retryTimer(rec))
+		rec.RetryAt = 0
 	default:
 		unexpire(ctx, rec)
 		unqueue(ctx, k, rec)

@@ -96,6 +96,80 @@ func TestInterruptedPinnedCallWaitsAndThenGetsLonger(t *testing.T) {
 	w.Ok(w.wantCommit(w.child(canary, 1), "c2"))
 }
 
+func TestQueuedCallsOfAHangingCommitGiveWayTogether(t *testing.T) {
+	for _, requests := range [][]*messages.Request{{step(1, "a"), step(2, "b"), step(3, "c")}, {submit(1, "A"), submit(2, "A"), submit(3, "A")}} {
+		for _, othersWait := range []bool{false, true} {
+			w := rolloutWorld(t)
+			w.route(10, 50)
+			canary, _ := runs("a")
+			w.Grant("a/1", "s", 1)
+			w.suspend(w.begin(canary), sends(requests...))
+			w.route(11, 0)
+			w.Grant("a/1", "s", 1)
+			if othersWait {
+				w.Send("A", "new")
+			}
+			want(t, "interruptions", w.interruptionsAfter(15), 1)
+			w.Answer(w.child(canary, 1), messages.Outcome_RELEASED)
+			if othersWait {
+				w.Ok(w.leased(ID("new")))
+				w.Ok(w.One(w.Send("A", "newer"), "newer"))
+			}
+			w.Grant("a/1", "s", 3)
+			if othersWait {
+				w.interruptionsAfter(100)
+			}
+			w.wantCommit(w.child(canary, 2), "c2")
+			w.wantCommit(w.child(canary, 3), "c2")
+		}
+	}
+}
+
+func TestQueuedTurnsOfAHangingCommitGiveWayTogether(t *testing.T) {
+	w := rolloutWorld(t)
+	names := []string{"hanging", "postponed", "paused", "forced"}
+	w.Grant("a/1", "s", 1)
+	for _, name := range names {
+		w.suspend(w.begin(name), &messages.Changes{Deadline: w.Now + Second})
+	}
+	w.interruptionsAfter(2)
+	w.Do(&messages.ConfigureProcessor{Processor: "P", Name: "proc", Commit: "c0", Status: "running", Code: &messages.Code{Commit: "c0"}, RolledBack: true})
+	w.Send("F", "new")
+	want(t, "interruptions", w.interruptionsAfter(15), 1)
+	w.Answer(w.leased(ID("hanging")), messages.Outcome_RELEASED)
+	for _, name := range names[1:] {
+		want(t, name+" is postponed", w.Get(name).RetryAt != 0, true)
+	}
+	w.pause("paused")
+	w.force("forced")
+	w.deploy("c0")
+	w.end(w.leased(ID("new")), messages.Outcome_OK, &messages.Changes{})
+	w.interruptionsAfter(100)
+	w.wantCommit(w.leased(ID("postponed")), "c1")
+	w.wantSuspended("paused")
+}
+
+func TestUpgradeInterruptsAHangingAttemptWhileSlotsAreFree(t *testing.T) {
+	for _, inStep := range []bool{false, true} {
+		w := rolloutWorld(t)
+		w.route(10, 50)
+		canary, _ := runs("a")
+		hanging := w.begin(canary)
+		if inStep {
+			w.suspend(hanging, sends(step(1, "a")))
+			hanging = w.child(canary, 1)
+		}
+		w.route(11, 0)
+		want(t, "interruptions before the upgrade", w.interruptionsAfter(60), 0)
+		if w.upgrade(canary); inStep {
+			w.suspend(w.turn(canary), nil)
+		}
+		want(t, "interruptions", w.interruptionsAfter(5), 1)
+		w.Answer(hanging, messages.Outcome_RELEASED)
+		w.wantCommit(w.leased(messages.CallIDFrom(hanging.Call)), "c1")
+	}
+}
+
 func TestPlainCallRerunsOnTheSameCode(t *testing.T) {
 	w := rolloutWorld(t)
 	w.Answer(w.One(w.Send("A", "a"), "a"), messages.Outcome_BAD_RESULT)
