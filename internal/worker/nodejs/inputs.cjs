@@ -3,7 +3,8 @@
 
 const fs = require('node:fs');
 const { basename, dirname, join } = require('node:path');
-const { allocate, headSize } = require('elasticcode/lib/arrays.cjs');
+const { BYTES, allocate, headSize } = require('elasticcode/lib/arrays.cjs');
+const { Refused } = require('elasticcode/lib/errors.cjs');
 const { File, checkRelative, directory: localDirectory, readRange } = require('elasticcode/lib/files.cjs');
 const { BLOB_PATH, storedHandle, unnamedBlobs } = require('elasticcode/lib/tags.cjs');
 const { decode, hasTags } = require('elasticcode/lib/values.cjs');
@@ -34,6 +35,14 @@ function load(file, path) {
   }
 }
 
+/** Makes a file that stands for a Buffer or typed array throw, where it would silently give "[object Object]" or undefined. @param {AnyFile} file */
+function refuseUseAsBuffer(file) {
+  const refuse = () => {
+    throw new Refused(`a durable function receives large binary data (${file.size} bytes) as a File; read it in a step with \`await value.bytes()\`, or use its size`);
+  };
+  Object.defineProperties(file, { toString: { value: refuse }, length: { get: refuse }, byteLength: { get: refuse }, 0: { get: refuse } });
+}
+
 class Inputs {
   home = process.cwd(); // the node removes this directory when the worker exits
   temporary = ''; // contains the paths that the running call has requested
@@ -53,7 +62,12 @@ class Inputs {
   decode(json, isLazy) {
     if (!hasTags(json)) return decode(json, false);
     const values = decode(json, true, this);
-    if (!json.includes(BLOB_PATH) || isLazy?.(values)) return values;
+    if (!json.includes(BLOB_PATH)) return values;
+    if (isLazy?.(values)) {
+      // Earlier journals may have recorded such a use.
+      if (values.at(-1).turn?.version >= 3) for (const { file } of unnamedBlobs(values)) if (file.type === BYTES || headSize(file)) refuseUseAsBuffer(file);
+      return values;
+    }
     for (const { parent, key, file } of unnamedBlobs(values)) {
       const path = this.linkOf(storedHandle(file));
       if (path) parent[key] = load(file, path);

@@ -155,3 +155,12 @@ export async function long_journal(rounds) {
   for (let n = 0; n < rounds; n++) for (const one of await Promise.all([0, 1, 2].map(() => step("one", () => 1)))) total += one;
   return total;
 }
+
+/** @durable */
+export async function large_bytes() {
+  const data = await step("download", () => Buffer.alloc(50_000, "a"));
+  const uses = [() => data.length, () => `${data}`, () => step("encode", () => data.toString("base64"))];
+  const outcomes = await Promise.allSettled(uses.map(async (use) => use()));
+  const size = await step("read", async () => (await data.bytes()).length);
+  return [[...outcomes.map(({ reason }) => /as a File; read it in a step/.test(reason?.message)), size === data.size], data];
+}

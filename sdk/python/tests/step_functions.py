@@ -193,3 +193,9 @@ async def long_journal(rounds):
     for _ in range(rounds):
         total += sum(await asyncio.gather(*(step("one", lambda: 1) for _ in range(3))))
     return total
+
+
+@durable
+async def large_bytes():
+    data, same, other = [await step("download", lambda byte=byte: byte * 50_000) for byte in (b"a", b"a", b"b")]
+    return [[data == same != other, len({data, same, other}) == 2, data != b"", await step("compare", lambda: data == b"a" * 50_000)], data]

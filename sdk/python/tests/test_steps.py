@@ -67,6 +67,11 @@ class Steps:
         size, file = result.get()
         self.assertEqual([size, *(len(each.read_bytes()) for each in (file, *result.items()))], [100_000] * 4)
 
+    def test_large_bytes_behave_like_small_ones_or_are_refused(self):
+        checks, data = self.socket("large_bytes")()
+        self.assertEqual(checks, [True] * 4)
+        self.assertEqual(data, b"a" * 50_000)
+
     def test_only_a_durable_method_has_steps_and_items(self):
         account = Actor("step_functions.Account", "ada")
         self.assertEqual((account.add_interest(""), list(account.add_interest.submit("").items())), (15, [22]))

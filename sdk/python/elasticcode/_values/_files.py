@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
 CHUNK = 1 << 20  # bytes that are copied at a time
 _MAX_NAME = 255  # bytes
+_HASH_DIGITS = 64  # the URL of a stored blob ends with the hash of its content
 _SECRETS = "worker-*/.secrets"  # the node puts secret files in the working directory of a function
 
 # In a step, reads the blobs that the durable function has received.
@@ -176,6 +177,23 @@ class Blob(metaclass=_Kind):
 
     def _file_name(self) -> str:
         return check_name(self.name or "blob" + {_formats.ARRAY: ".npy", _formats.ARROW: ".arrow"}.get(self.type.partition(";")[0], ""))
+
+    def _stands_for_bytes(self) -> bool:
+        """Reports whether this is the reference that a durable function receives instead of large bytes."""
+        return self.__flow_kinds__ == ("Blob",) and type(self._source) is Source and self.type == _formats.BYTES
+
+    def __eq__(self, other: object) -> bool:
+        # Journals before version 3 were recorded with a comparison by identity.
+        if not self._stands_for_bytes() or getattr(_worker.scope.get(), "version", 3) < 3:
+            return NotImplemented
+        if isinstance(other, (bytes, bytearray)):
+            return self.size == len(other) and self.read_bytes() == other
+        if isinstance(other, Blob) and getattr(other, "_stands_for_bytes", bool)():  # its package may be older
+            return self.url[-_HASH_DIGITS:] == other.url[-_HASH_DIGITS:]
+        return NotImplemented
+
+    def __hash__(self) -> int:
+        return hash(self.url[-_HASH_DIGITS:]) if self._stands_for_bytes() else object.__hash__(self)
 
     def __deepcopy__(self, memo: object) -> Blob:
         return self
