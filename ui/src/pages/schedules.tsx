@@ -169,7 +169,7 @@ function Row({ schedule, act, change }: { schedule: ScheduleInfo; act: (work: Pr
           <span className="muted">none</span>
         )}
       </td>
-      <td>
+      <td className="lines">
         {schedule.name ? (
           <NamedActions schedule={schedule} act={act} edit={() => change(schedule)} />
         ) : (

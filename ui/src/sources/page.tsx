@@ -119,7 +119,7 @@ function SourceDialog({ close }: { close: () => void }) {
       <label>Name <input name="name" required /></label>
       <label>Connection and topic, queue or table <input name="from" required placeholder="events/orders" /></label>
       <label>Socket to call, or queue:NAME <input name="to" required placeholder="shop.ship" /></label>
-      <label>Format <select name="format">{["json", "text", "message"].map((format) => <option key={format}>{format}</option>)}</select></label>
+      <label>Format <select name="format">{["json", "text", "message", "full"].map((format) => <option key={format}>{format}</option>)}</select></label>
       <label>Start position in a Kafka topic (optional) <input name="start" placeholder="earliest, latest, a time or group:NAME" /></label>
     </FormDialog>
   );
