@@ -11,8 +11,8 @@ import (
 )
 
 // buildOnce returns the directory kind/key, and calls fill first unless it is complete. home is removed
-// after the build. A failure leaves nothing behind.
-func (s *Source) buildOnce(ctx context.Context, c checkout, kind, key string, fill func(dir, home string, lock *os.File) error) (string, error) {
+// after the build, and sync makes the result durable. A failure leaves nothing behind.
+func (s *Source) buildOnce(ctx context.Context, c checkout, kind, key string, sync func(dir string) error, fill func(dir, home string, lock *os.File) error) (string, error) {
 	dir := filepath.Join(s.config.Dir, kind, key)
 	waiting, cancel := context.WithTimeoutCause(ctx, buildLimit, fmt.Errorf("timed out after %v: an earlier installation or build of the same packages is still running on this node", buildLimit))
 	defer cancel()
@@ -29,7 +29,7 @@ func (s *Source) buildOnce(ctx context.Context, c checkout, kind, key string, fi
 		err = fill(dir, home, hold.file)
 	}
 	if err == nil {
-		err = errors.Join(os.RemoveAll(mark), syncTree(dir)) // a script could have left a link at mark
+		err = errors.Join(os.RemoveAll(mark), sync(dir)) // a script could have left a link at mark
 	}
 	if err == nil {
 		err = os.WriteFile(mark, nil, 0o600)

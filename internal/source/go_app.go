@@ -63,7 +63,11 @@ func (s *Source) prepareGo(ctx context.Context, c checkout, build string, progre
 		return buildFailure(c, fmt.Errorf("go version: %w: %s", err, version))
 	}
 	key := s.secrets.keyOf("go", string(version), gosdk.Digest(), c.key, c.commit, c.notes, c.module.file, c.module.name, build, s.config.Separate != nil)
-	dir, err := s.buildOnce(ctx, c, "environments", key, func(dir, home string, lock *os.File) error {
+	sync := syncGoProgram
+	if build != "" {
+		sync = syncTree
+	}
+	dir, err := s.buildOnce(ctx, c, "environments", key, sync, func(dir, home string, lock *os.File) error {
 		progress("building with " + strings.TrimPrefix(strings.TrimSpace(string(version)), "go version "))
 		b := goBuild{source: s, checkout: c, program: program, command: build, dir: dir, home: home, lock: lock, progress: progress}
 		return b.run(ctx)
@@ -75,6 +79,23 @@ func (s *Source) prepareGo(ctx context.Context, c checkout, build string, progre
 }
 
 func goProgram(dir string) string { return filepath.Join(dir, "bin", "flow-worker") }
+
+// syncGoProgram makes only the program durable. syncTree would also wait for Go's caches.
+func syncGoProgram(dir string) error {
+	if info, err := os.Lstat(goProgram(dir)); err != nil || !info.Mode().IsRegular() {
+		return errors.New("go build did not write a program")
+	}
+	for _, name := range []string{goProgram(dir), filepath.Dir(goProgram(dir)), dir} {
+		file, err := os.Open(name)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(file.Sync(), file.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // A goBuild fills the directory of one program.
 type goBuild struct {

@@ -276,7 +276,7 @@ func (n nodeInstall) tool(ctx context.Context, spec string) (string, error) {
 // subdirectory sub. A failure leaves nothing behind.
 func (n nodeInstall) once(ctx context.Context, kind, key, sub string, fill func(*nodeBuild) error) (string, error) {
 	s, c, built := n.source, n.checkout, false
-	dir, err := s.buildOnce(ctx, c, kind, key, func(dir, home string, lock *os.File) error {
+	dir, err := s.buildOnce(ctx, c, kind, key, syncTree, func(dir, home string, lock *os.File) error {
 		b := &nodeBuild{source: s, node: n.node, dir: filepath.Join(dir, sub), home: home, lock: lock, progress: n.progress,
 			variables: packageManager{}.variables(), path: []string{filepath.Dir(n.node.Path)}}
 		if b.secrets = s.secrets.variables(); b.secrets != nil { // private packages must stay out of the shared cache
