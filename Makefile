@@ -26,9 +26,11 @@ build: ## build bin/node, bin/flowcli and bin/sim
 	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli ./cmd/sim
 
 PREFIX ?= $(HOME)/.local
-install: build ## install flow-node and flowcli into PREFIX/bin, with the aliases flow, pyfi and (if unused) node
-	install -D bin/node $(PREFIX)/bin/flow-node
-	install -D -t $(PREFIX)/bin bin/flowcli
+install: ## install flow-node and flowcli into PREFIX/bin, with the aliases flow, pyfi and (if unused) node
+	$(COMPILE) build -ldflags '$(LDFLAGS)' -o bin/ ./cmd/node ./cmd/flowcli
+	umask 022 && mkdir -p $(PREFIX)/bin
+	install bin/node $(PREFIX)/bin/flow-node
+	install bin/flowcli $(PREFIX)/bin/flowcli
 	@other=$$(command -v node); case "$$other" in ''|$(PREFIX)/bin/node) \
 	  if [ -z "$$other" ] || [ "$$(readlink $$other)" = flow-node ] || $$other --help 2>/dev/null | grep -q 'network that runs functions'; then \
 	    ln -sf flow-node $(PREFIX)/bin/node; fi;; \
@@ -80,7 +82,7 @@ wheel: ## build the Python wheels into bin/ for `pip install` (needs only python
 	cd sdk/pyfi && python3 -Bc 'import pyfi_backend as b; print("bin/" + b.PYFI.build_wheel("../../bin"))'
 
 # The notices include the licenses of the npm packages in the web UI.
-dist: ui/node_modules ## build release archives into bin/dist (needs npm); PLATFORMS='linux/amd64 darwin/arm64' selects some
+dist: ui/node_modules ## build release archives and wheels into bin/dist (needs npm); PLATFORMS='linux/amd64 darwin/arm64' selects some
 	rm -rf bin/dist
 	$(COMPILE) run ./cmd/dist -out bin/dist -version '$(REVISION)' -time $$(git log -1 --format=%ct) -ldflags '$(LDFLAGS)' $(PLATFORMS)
 

@@ -58,7 +58,7 @@ func rules() map[string][]string {
 		"examples":               {"messages", "client"},
 		"deploy":                 {},
 		"cmd/node":               {"messages", "internal/node", "ui", "internal/archive/restore", "internal/archive/bucket", "internal/blob"},
-		"cmd/dist":               {},
+		"cmd/dist":               {"sdk/python"},
 		"cmd/sim":                {"sim", "internal/fault/plant"},
 		// flowcli is a client like any other, so that whatever it can do, all can.
 		"cmd/flowcli": {"messages", "client", "internal/discovery", "internal/archive", "internal/archive/restore", "internal/archive/bucket", "internal/blob", "sdk/python", "sdk/typescript"},
@@ -251,7 +251,7 @@ func TestLeaderAndAgentDoNotImportEachOther(t *testing.T) {
 }
 
 // commandFamilies are the packages below cmd/flowcli that define commands.
-var commandFamilies = []string{"backup", "check", "compose", "dev", "doctor", "reproduce", "workflow"}
+var commandFamilies = []string{"backup", "check", "compose", "dev", "doctor", "reproduce", "scaffold", "workflow"}
 
 func TestOnlyMainImportsCommandFamilies(t *testing.T) {
 	for _, p := range list(t, "./cmd/flowcli/...") {

@@ -1,4 +1,4 @@
-// Command dist builds the release archives and their checksums. Run it with `make dist`.
+// Command dist builds the release archives, the wheels and their checksums. Run it with `make dist`.
 package main
 
 import (
@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/elasticcode/flow/sdk/python"
 )
 
 // platforms lists the supported targets as GOOS/GOARCH.
@@ -37,7 +39,7 @@ func main() {
 	out := flag.String("out", "bin/dist", "output `directory`")
 	flag.Parse()
 	r.time = time.Unix(*seconds, 0).UTC()
-	if err := r.write(*out, flag.Args()); err != nil {
+	if err := r.write(*out, flag.Args(), r.build); err != nil {
 		fmt.Fprintln(os.Stderr, "dist:", err)
 		os.Exit(1)
 	}
@@ -63,8 +65,8 @@ func targetsFor(selected []string) (targets []target, err error) {
 	return targets, nil
 }
 
-// write builds the archives into dir. It writes SHA256SUMS last, so that file marks a complete run.
-func (r release) write(dir string, selected []string) error {
+// write builds the release into dir. It writes SHA256SUMS last, so that file marks a complete run.
+func (r release) write(dir string, selected []string, build func(target) (built, error)) error {
 	targets, err := targetsFor(selected)
 	if err != nil {
 		return err
@@ -73,40 +75,58 @@ func (r release) write(dir string, selected []string) error {
 		return err
 	}
 	var sums []byte
-	for _, t := range targets {
-		name, data, err := r.build(t)
+	save := func(name string, data []byte, err error) error {
 		if err != nil {
-			return fmt.Errorf("cannot build %s for %s/%s: %w", t.program, t.goos, t.goarch, err)
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), data, 0o644); err != nil {
 			return err
 		}
 		fmt.Println(filepath.Join(dir, name))
 		sums = fmt.Appendf(sums, "%x  %s\n", sha256.Sum256(data), name)
+		return os.WriteFile(filepath.Join(dir, name), data, 0o644)
+	}
+	for _, platform := range platforms {
+		var programs []built
+		for _, t := range targets {
+			if t.goos+"/"+t.goarch != platform {
+				continue
+			}
+			b, err := build(t)
+			if err != nil {
+				return fmt.Errorf("cannot build %s for %s: %w", t.program, platform, err)
+			}
+			if err := save(r.pack(t, b.executable, b.notices)); err != nil {
+				return err
+			}
+			programs = append(programs, b)
+		}
+		if tags := wheelTags[platform]; tags != nil && programs != nil {
+			if err := save(r.wheel(tags, programs)); err != nil {
+				return err
+			}
+		}
+	}
+	if err := save(python.Wheel()); err != nil {
+		return err
 	}
 	return os.WriteFile(filepath.Join(dir, "SHA256SUMS"), sums, 0o644)
 }
 
-// build compiles a target and returns the name and content of its archive.
-func (r release) build(t target) (name string, data []byte, err error) {
+// build compiles a target.
+func (r release) build(t target) (built, error) {
 	text, err := notices(t)
 	if err != nil {
-		return "", nil, err
+		return built{}, err
 	}
 	scratch, err := os.MkdirTemp("", "flow-dist-")
 	if err != nil {
-		return "", nil, err
+		return built{}, err
 	}
 	defer os.RemoveAll(scratch)
 	path := filepath.Join(scratch, t.program)
 	if _, err := t.runGo("build", "-ldflags", r.ldflags, "-o", path, t.pkg); err != nil {
-		return "", nil, err
+		return built{}, err
 	}
 	executable, err := os.ReadFile(path)
-	if err != nil {
-		return "", nil, err
-	}
-	return r.pack(t, executable, text)
+	return built{t, executable, text}, err
 }
 
 // runGo runs the go command for the target's platform and returns its output.

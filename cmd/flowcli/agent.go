@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -68,6 +69,18 @@ func nodeFlags(args []string) (flags, ignored []string) {
 
 // runNode replaces this process with a node, so that the node receives signals and sets the exit code.
 func runNode(ctx context.Context, flags []string) error {
+	path, err := nodeProgram(ctx)
+	if err != nil {
+		return err
+	}
+	return syscall.Exec(path, append([]string{path}, flags...), os.Environ())
+}
+
+// nodeProgram returns the path of flow-node.
+func nodeProgram(ctx context.Context) (string, error) {
+	if runtime.GOOS == "windows" {
+		return "", messages.Errorf(messages.Unavailable, "start a node", "", "nodes do not run on Windows").WithHint("install Flow in WSL")
+	}
 	self, _ := os.Executable() // on failure, only PATH is searched
 	beside := filepath.Dir(self)
 	for _, program := range []string{filepath.Join(beside, "flow-node"), "flow-node", filepath.Join(beside, "node")} {
@@ -75,11 +88,7 @@ func runNode(ctx context.Context, flags []string) error {
 		if help, _ := exec.CommandContext(ctx, program, "--help").CombinedOutput(); !strings.Contains(string(help), "--join") {
 			continue
 		}
-		path, err := exec.LookPath(program)
-		if err != nil {
-			return err
-		}
-		return syscall.Exec(path, append([]string{program}, flags...), os.Environ())
+		return exec.LookPath(program)
 	}
-	return messages.Errorf(messages.Unavailable, "start a node", "", "flow-node was not found in flowcli's directory or in PATH").WithHint("install it with: make install")
+	return "", messages.Errorf(messages.Unavailable, "start a node", "", "flow-node was not found in flowcli's directory or in PATH").WithHint("install it with: make install")
 }

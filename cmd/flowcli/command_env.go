@@ -34,6 +34,19 @@ func (e commandEnv) HasLocalNode() bool {
 	return err == nil && len(live) > 0
 }
 
+func (e commandEnv) NeedsNode() bool {
+	e.c.awaitLocalNode()
+	live, err := e.c.live()
+	return e.c.api+e.c.getenv("FLOW_API") == "" && err == nil && len(live) == 0
+}
+
+func (e commandEnv) HasStartedNode() bool {
+	live, err := e.c.live()
+	return err == nil && anyStarted(live)
+}
+
+func (e commandEnv) NodeProgram(ctx context.Context) (string, error) { return nodeProgram(ctx) }
+
 // Output.
 
 func (e commandEnv) Stdout() io.Writer                       { return e.c.out }

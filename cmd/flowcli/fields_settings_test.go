@@ -49,7 +49,7 @@ func TestSpellingsOfAFlagMustAgree(t *testing.T) {
 
 func TestSpawnHelpIsGroupedByTopic(t *testing.T) {
 	topics, title := map[string]string{}, ""
-	for line := range strings.Lines(newShell(t, &fake{}).run("spawn", "--help").out) {
+	for line := range strings.Lines(newShell(t, &fake{}).run("help", "--all", "spawn").out) {
 		words := strings.Fields(line)
 		if !strings.HasPrefix(line, " ") {
 			title = strings.TrimSpace(line)

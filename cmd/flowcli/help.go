@@ -39,7 +39,7 @@ func writeHelp(c *cli, cmd *cobra.Command) {
 		fmt.Fprintf(w, "\n%s:\n%s", group.title, fold(flagLines(group.flags), c.columns()))
 	}
 	if cmd.HasParent() {
-		fmt.Fprintf(w, "\nGlobal options: %s --help\n", called)
+		fmt.Fprintf(w, "\nGlobal options: %s help --all\n", called)
 		return
 	}
 	fmt.Fprintf(w, "\nExit codes:\n%s", fold(exitLines(), c.columns()))
@@ -153,18 +153,25 @@ func indent(text string) string {
 
 // newHelp is the verb that explains others.
 func newHelp(c *cli, root *cobra.Command) *cobra.Command {
-	return &cobra.Command{
+	var all bool
+	cmd := &cobra.Command{
 		Use:     "help [COMMAND…]",
 		Short:   "Show help for a command",
-		Example: "flowcli help add queue",
+		Example: "flowcli help add queue\nflowcli help --all\nflowcli help --all spawn",
 		GroupID: groupOther,
 		RunE: func(_ *cobra.Command, words []string) error {
 			line, err := argv.Rewrite(root, words)
 			if err != nil {
 				return err
 			}
-			writeHelp(c, line.Command)
+			if all {
+				writeHelp(c, line.Command)
+			} else {
+				writeBriefHelp(c, line.Command)
+			}
 			return nil
 		},
 	}
+	cmd.Flags().BoolVar(&all, "all", false, "show all commands and options, instead of the common ones")
+	return cmd
 }

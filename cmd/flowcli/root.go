@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/dev"
 	"github.com/elasticcode/flow/cmd/flowcli/doctor"
 	"github.com/elasticcode/flow/cmd/flowcli/reproduce"
+	"github.com/elasticcode/flow/cmd/flowcli/scaffold"
 	"github.com/elasticcode/flow/cmd/flowcli/workflow"
 )
 
@@ -41,15 +42,16 @@ comma-separated list. If neither is set, flowcli uses the nodes on this machine.
 are written to stdout, and all other output to stderr.
 
 Commands have the form NOUN VERB or VERB NOUN, so "queue list" and "ls queues" are the
-same. Every noun has the verbs list (ls, get), show (describe), create (add), update and
-delete (rm), and can be singular or plural.
+same. The verbs are ls (list, get), show (describe), add (create), update and delete (rm).
+If a verb does not apply to a noun, flowcli prints what to do instead. A noun can be
+singular or plural.
 
 Put the short forms of global flags before the command, because commands use the same
 letters for their own flags. -o also works after the command. Long flags accept either
 dashes or underscores.`,
 		Example: `flowcli spawn -g https://example.org/me/processors -m my.module
 flowcli run my.module.do_this "some data"
-flowcli call list
+flowcli ls calls
 flowcli -o json ls calls`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -58,7 +60,7 @@ flowcli -o json ls calls`,
 	root.SetErr(c.err)
 	root.SetIn(c.in)
 	root.SetFlagErrorFunc(flagError)
-	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { writeHelp(c, cmd) })
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { writeBriefHelp(c, cmd) })
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Task commands"},
 		&cobra.Group{ID: groupObjects, Title: "Object commands"},
@@ -77,13 +79,13 @@ flowcli -o json ls calls`,
 		if c.unused.configure {
 			return c.notNeeded("--config", "nodes and flowcli discover each other automatically")
 		}
-		writeHelp(c, cmd)
+		writeBriefHelp(c, cmd)
 		return nil
 	}
 	env := commandEnv{c}
 	workflows := workflow.New(env, newWorkflowLs(c), newWorkflowCancel(c), newWorkflowUpgrade(c))
 	root.AddCommand(
-		grouped(groupRun, newSpawn(c), newRollback(c), dev.New(env), newRun(c), newTask(c), workflows, newActor(c), newLogs(c), newRerun(c), reproduce.New(env), check.New(env), workflow.NewApprove(env), workflow.NewReject(env), newPublish(c), newListen(c), newProc(c), newSchedule(c), newDead(c), newBlob(c))...,
+		grouped(groupRun, scaffold.New(env), newSpawn(c), newRollback(c), dev.New(env), newRun(c), newTask(c), workflows, newActor(c), newLogs(c), newRerun(c), reproduce.New(env), check.New(env), workflow.NewApprove(env), workflow.NewReject(env), newPublish(c), newListen(c), newProc(c), newSchedule(c), newDead(c), newBlob(c))...,
 	)
 	root.AddCommand(
 		grouped(groupObjects, newAdd(c), newUpdate(c), newDelete(c), newLs(c), newDescribe(), newExplain(c), newSQL(c), compose.New(env), newRepository(c))...,

@@ -55,8 +55,9 @@ reloaded on every save, and the result or error of every call is shown, no matte
 The [tool.elasticcode] table in pyproject.toml selects the code, as it does for spawn. A
 file argument, --module, --app, --django or --celery overrides that choice.
 
-The command needs a network on this machine, and runs until you interrupt it. The last
-version of the functions stays deployed.
+The command uses the network on this machine, and runs until you interrupt it. If no node
+runs and no address is set, it starts a node with the default data directory, and stops it
+on exit. The last version of the functions stays deployed.
 
 To reveal mistakes early, a durable function is replayed from its start each time it
 resumes. Its call stalls immediately if the function is not deterministic, opens a
@@ -86,16 +87,19 @@ returns a workflow that names one, the name is used without the prefix.`,
 	var passed []string
 	borrowFlags(cmd.Flags(), env.SpawnFlags(), &passed)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		d, err := newDevelopment(cmd.Context(), env, cmp.Or(append(args, ".")...), *module, *prefix)
-		if err != nil {
+		if err := env.CheckEnvFile(*envFile); err != nil {
 			return err
 		}
-		d.replace, d.envFile, d.passed = *replace, *envFile, passed
-		d.isApp = slices.ContainsFunc(appFlagNames, cmd.Flags().Changed)
-		if err := env.CheckEnvFile(d.envFile); err != nil {
-			return err
-		}
-		if err := d.run(cmd.Context()); !errors.Is(err, context.Canceled) {
+		err := withNode(cmd.Context(), env, func(ctx context.Context) error {
+			d, err := newDevelopment(ctx, env, cmp.Or(append(args, ".")...), *module, *prefix)
+			if err != nil {
+				return err
+			}
+			d.replace, d.envFile, d.passed = *replace, *envFile, passed
+			d.isApp = slices.ContainsFunc(appFlagNames, cmd.Flags().Changed)
+			return d.run(ctx)
+		})
+		if !errors.Is(err, context.Canceled) {
 			return err
 		}
 		return nil // Ctrl-C is the normal exit

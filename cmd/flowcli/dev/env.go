@@ -13,6 +13,12 @@ type Env interface {
 	command.Env
 	// Addresses returns the API addresses of the selected network, without connecting to it.
 	Addresses() ([]string, error)
+	// NeedsNode reports whether no address is configured and no node runs on this machine.
+	NeedsNode() bool
+	// HasStartedNode reports whether a node on this machine accepts connections.
+	HasStartedNode() bool
+	// NodeProgram returns the path of flow-node.
+	NodeProgram(ctx context.Context) (string, error)
 	// SpawnFlags returns a new set of the flags of flowcli spawn.
 	SpawnFlags() *pflag.FlagSet
 	// Spawn runs flowcli spawn. It returns OtherCode if the processor runs code from elsewhere.

@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,7 @@ import (
 const (
 	FullDisk   = 0.9 // fraction of a disk; the rest can fill quickly
 	oldBackup  = 7 * 24 * time.Hour
+	trialAge   = 24 * time.Hour
 	slowFsync  = 100 * time.Millisecond // each call waits for two fsyncs
 	lowMemory  = 0.95
 	busyPerCPU = 4 // runnable processes per CPU
@@ -53,7 +55,7 @@ func examineNetwork(say command.Wording, info *messages.NetworkInfo, now time.Ti
 	details := fmt.Sprintf(say("can tolerate the failure of %d of %d nodes", "%d of %d nodes may be lost"), losses, nodes)
 	switch {
 	case nodes < 3:
-		add("losses", true, Warn, details, say("use at least three nodes to tolerate a failure: flowcli node invite", "from three nodes on, one may be lost: flowcli node invite"))
+		add("losses", !isTrial(info, now), Warn, details, say("use at least three nodes to tolerate a failure: flowcli node invite", "from three nodes on, one may be lost: flowcli node invite"))
 	default:
 		add("losses", losses < 1, Fail, details, say("one more failure would stop calls; flowcli network shows missing and lagging replicas", "one more node lost, and calls wait: flowcli network says which replicas are missing or lag"))
 	}
@@ -73,12 +75,21 @@ func examineNetwork(say command.Wording, info *messages.NetworkInfo, now time.Ti
 	if info.Backup != nil {
 		findings = append(findings, examineBackup(info.Backup, now)...)
 	} else {
-		add("backup", now.Sub(time.UnixMicro(info.BackupAt)) > oldBackup, Warn, backup, say("create a backup, ideally daily: flowcli backup FILE", "make one, best each day: flowcli backup FILE"))
+		add("backup", now.Sub(time.UnixMicro(info.BackupAt)) > oldBackup && !isTrial(info, now), Warn, backup, say("create a backup, ideally daily: flowcli backup FILE", "make one, best each day: flowcli backup FILE"))
 	}
 	if info.Paused && info.Backup.GetSupersededBy() == "" { // a superseded network must stay paused
 		add("network", true, Fail, say("paused, so no calls run", "it is paused: nothing runs"), "flowcli network resume")
 	}
 	return findings
+}
+
+// isTrial reports whether a network is one new node on loopback, which needs no redundancy or backup yet.
+func isTrial(info *messages.NetworkInfo, now time.Time) bool {
+	if len(info.Nodes) != 1 || info.BackupAt > 0 {
+		return false
+	}
+	address, err := netip.ParseAddrPort(info.Nodes[0].GetNode().GetPeerAddress())
+	return err == nil && address.Addr().IsLoopback() && now.Sub(time.UnixMicro(info.Nodes[0].Created)).Abs() < trialAge
 }
 
 // peerAddress returns " at ADDRESS" with a node's peer address, or "" if that is unknown.

@@ -38,11 +38,21 @@ func TestDoctorFindsProblems(t *testing.T) {
 		change(info)
 		return info
 	}
+	alone := func(address string, age time.Duration) func(*messages.NetworkInfo) {
+		return func(i *messages.NetworkInfo) {
+			i.Nodes, i.LossesTolerated, i.BackupAt = i.Nodes[:1], 0, 0
+			i.Nodes[0].Created, i.Nodes[0].GetNode().PeerAddress = now.Add(-age).UnixMicro(), address
+		}
+	}
+	const unprotected = "losses look: 0 of 1 nodes may be lost\nbackup look: there is none"
 	for _, c := range []struct {
 		change func(*messages.NetworkInfo)
 		want   string
 	}{
 		{func(*messages.NetworkInfo) {}, ""},
+		{alone("127.0.0.1:7461", time.Hour), ""},
+		{alone("127.0.0.1:7461", trialAge), unprotected},
+		{alone("192.0.2.1:7461", time.Hour), unprotected},
 		{func(i *messages.NetworkInfo) { i.LossesTolerated = 0 }, "losses wrong: 0 of 3 nodes may be lost"},
 		{func(i *messages.NetworkInfo) { i.Nodes, i.LossesTolerated = i.Nodes[:1], 0 }, "losses look: 0 of 1 nodes may be lost"},
 		{func(i *messages.NetworkInfo) { i.Unreachable = []string{"b"} }, "node b wrong: a cannot reach it"},
