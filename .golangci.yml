@@ -17,8 +17,8 @@ linters:
     rules:
       - text: Close. is not checked
         linters: [errcheck]
-      # On other systems, starting a worker always fails.
-      - path: internal/worker/launcher\.go
+      # On other systems, starting a worker or a container always fails.
+      - path: internal/worker/(launcher|start_unix)\.go
         text: SA4023
       - path: _test\.go
         linters: [errcheck, bodyclose, misspell]

@@ -92,7 +92,7 @@ clean: ## remove the build output
 # The manual describes the targets below where they are needed.
 
 # As root on Debian, install the programs that some tests need.
-PACKAGES = chromium chromium-headless-shell iproute2 nftables nginx-light openssl pgbouncer postgresql prometheus python3-venv redis-server strace util-linux
+PACKAGES = chromium chromium-headless-shell iproute2 lsof nftables nginx-light openssl pgbouncer postgresql procps prometheus python3-venv redis-server strace util-linux
 packages:
 	@test "$$(dpkg -s $(PACKAGES) 2>/dev/null | grep -c 'ok installed')" = $(words $(PACKAGES)) || \
 	  { apt-get update -qq && RUNLEVEL=1 apt-get install -y -qq --no-install-recommends $(PACKAGES) >/dev/null; }

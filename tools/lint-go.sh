@@ -33,6 +33,11 @@ lint --build-tags $tags ./...
 if lint --build-tags $tags --new-from-rev= --uniq-by-line=false ./... | grep '(govet)$'; then status=1; fi
 checked "$(files -tags $tags ./...)"
 
+# The portable node replaces files in three packages. It leaves the helpers of Linux's code unused.
+portable=(./internal/worker ./internal/source ./internal/api/guard)
+lint --build-tags portable,grpcnotrace --disable unused "${portable[@]}"
+checked "$(files -tags portable,grpcnotrace "${portable[@]}")"
+
 for module in tools sdk/go sdk/conformance/go examples/orders; do
   cd $module
   lint ./...

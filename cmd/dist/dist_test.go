@@ -25,7 +25,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-func TestNodeIsBuiltOnlyForLinux(t *testing.T) {
+func TestNodeIsNotBuiltForWindows(t *testing.T) {
 	got, err := targetsFor([]string{"windows/amd64", "linux/arm64", "linux/arm64"})
 	check(t, err)
 	want := []target{
@@ -36,8 +36,8 @@ func TestNodeIsBuiltOnlyForLinux(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	if all, _ := targetsFor(nil); len(all) != 8 {
-		t.Errorf("got %d targets by default, want 8", len(all))
+	if all, _ := targetsFor(nil); len(all) != 10 {
+		t.Errorf("got %d targets by default, want 10", len(all))
 	}
 	if _, err := targetsFor([]string{"macos/arm64"}); err == nil || !strings.Contains(err.Error(), "darwin/arm64") {
 		t.Errorf("error %v does not list the supported platforms", err)

@@ -57,7 +57,7 @@ func targetsFor(selected []string) (targets []target, err error) {
 			continue
 		}
 		goos, goarch, _ := strings.Cut(platform, "/")
-		if goos == "linux" {
+		if goos != "windows" {
 			targets = append(targets, target{"flow-node", "./cmd/node", goos, goarch})
 		}
 		targets = append(targets, target{"flowcli", "./cmd/flowcli", goos, goarch})

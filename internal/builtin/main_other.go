@@ -1,4 +1,4 @@
-//go:build !linux
+//go:build !unix
 
 package builtin
 
@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// Main is the main function of a preview. Workers run only on Linux.
+// Main is the main function of a preview. Workers run only on Unix.
 func Main([]string) int {
 	if err := servePreview(os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, err)

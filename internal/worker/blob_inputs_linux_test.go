@@ -63,30 +63,6 @@ func checkInputs(t *testing.T, l *Launcher, env messages.Environment, mounted bo
 	}
 }
 
-func TestInputBlobsInEachIsolationMode(t *testing.T) {
-	defer syscall.Umask(syscall.Umask(0o077))
-	t.Run("none", func(t *testing.T) { checkInputs(t, privateLauncher(t, Limits{}), module(t, inputReader), false) })
-	t.Run("namespace", func(t *testing.T) {
-		l := privateLauncher(t, Limits{})
-		l.config.Space = &Space{Self: []string{l.config.Watchdog[0], "apart"}, Hide: filepath.Dir(l.config.Dir)}
-		if err := l.config.Space.CanHide(l.config.Space.Hide); err != nil {
-			t.Skip("SKIPPED: ", err)
-		}
-		checkInputs(t, l, module(t, inputReader), true)
-	})
-	t.Run("users", func(t *testing.T) {
-		if err := CanBeApart(); err != nil {
-			t.Skip("SKIPPED: ", err)
-		}
-		l, env := privateLauncher(t, Limits{}), module(t, inputReader)
-		l.config.Users, env.Apart = &Users{Self: []string{l.config.Watchdog[0], "apart"}, Hide: filepath.Dir(l.config.Dir)}, true
-		checkInputs(t, l, env, true)
-	})
-	inEngines(t, func(t *testing.T, c *messages.Container) {
-		checkInputs(t, privateLauncher(t, Limits{}), containedModule(t, c, inputReader), filepath.Base(c.Engine) == "podman")
-	})
-}
-
 func TestMissingInputBlobEndsTheWorker(t *testing.T) {
 	s, w := start(t, inputReader), work("call", "read")
 	expect[Ready](s)

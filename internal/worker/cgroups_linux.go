@@ -1,3 +1,5 @@
+//go:build !portable
+
 package worker
 
 import (
@@ -32,12 +34,6 @@ type tree struct {
 }
 
 const (
-	// groupsVariable passes a worker's groups to its watchdog. The worker does not inherit it.
-	groupsVariable = "FLOW_GROUPS"
-	// entersVariable signals to the watchdog that the program enters the groups itself. It is not inherited
-	// either.
-	entersVariable = "FLOW_ENTERS"
-
 	nodesGroup   = "flow-node"    // a sibling of workers' groups, since a group cannot have both processes and children
 	buildsGroup  = "flow-builds-" // followed by a hash of the data directory, so that a restarted node finds it
 	workersGroup = "flow-worker-"

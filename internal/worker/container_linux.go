@@ -1,3 +1,5 @@
+//go:build !portable
+
 package worker
 
 import (
@@ -27,13 +29,8 @@ import (
 // When either side closes that socket, the other exits.
 
 const (
-	containerArg    = "container" // the outer process's first argument, instead of a mark
-	insideArg       = "inside"    // the inner process's first argument
-	meetingPoint    = "container.sock"
-	containerRecord = "container.json" // in a worker's directory; records the container to remove
-	containerPID    = "container.pid"
-
-	removalLimit = 20 * time.Second
+	meetingPoint = "container.sock"
+	containerPID = "container.pid"
 )
 
 // contained describes how to start and remove a worker's container.

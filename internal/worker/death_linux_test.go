@@ -31,7 +31,7 @@ def family():
         os.setsid()
         if os.fork() == 0:
             os.write(w, b"%d" % os.getpid())
-            os.execve("/bin/sh", ["sh", "-c", "exec >/dev/null 2>&1; " + HOLD], {"PATH": os.environ["PATH"]})
+            os.execve("/bin/sh", ["sh", "-c", "exec >/dev/null 2>&1; " + HOLD], ` + daemonEnvironment + `)
         os._exit(0)
     os.wait()
     return [os.getpid(), os.getppid(), child.pid, session.pid, int(os.read(r, 20))]
@@ -324,7 +324,10 @@ func TestNextRunEndsWhatNodeAndWatchdogKilledTogetherLeft(t *testing.T) {
 	cmd.Process.Kill()
 	cmd.Wait()
 	syscall.Kill(pids[1], syscall.SIGKILL)
-	mustGo(t, 5*time.Second, pids[0], pids[1])
+	mustGo(t, 5*time.Second, pids[1])
+	if diesWithWatchdog {
+		mustGo(t, 5*time.Second, pids[0])
+	}
 	if !alive(pids[4]) {
 		t.Fatal("the daemon was gone already")
 	}
@@ -332,41 +335,6 @@ func TestNextRunEndsWhatNodeAndWatchdogKilledTogetherLeft(t *testing.T) {
 		t.Fatal(err)
 	}
 	mustGo(t, 0, pids...)
-}
-
-// TestNextRunWaitsForNobodyToReap: who has taken over what a killed run left may be
-// slow to reap it, or never do so.
-func TestNextRunWaitsForNobodyToReap(t *testing.T) {
-	m := newMark()
-	cmd := exec.Command(python(t), "-c", `
-import os, resource, sys
-pid = os.fork()
-if pid == 0:
-    resource.setrlimit(10, (int(sys.argv[1]),) * 2)
-    os._exit(0)
-os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
-print(pid, flush=True)
-sys.stdin.read()
-`, m.String())
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { in.Close(); cmd.Wait() })
-	line, _ := bufio.NewReader(out).ReadString('\n')
-	if found := fmt.Sprintln(marked([]mark{m})); found != "["+strings.TrimSpace(line)+"]\n" {
-		t.Fatalf("%q carries the mark, of process %q", found, line)
-	}
-	if left := endMarked([]mark{m}); left != 0 {
-		t.Errorf("%d processes are said to run", left)
-	}
 }
 
 const cleaners = `

@@ -1,3 +1,5 @@
+//go:build !portable
+
 package worker
 
 import (
@@ -59,17 +61,6 @@ func EnterApart(args []string) int {
 	}
 	fmt.Fprintf(os.Stderr, "cannot start %s in isolation: %v\n", args[1], err)
 	return 1
-}
-
-// applyDeferred reverses Defer. A deferred variable replaces another one with its name.
-func applyDeferred(env []string) (applied []string) {
-	for _, v := range env {
-		name, _, _ := strings.Cut(v, "=")
-		if !slices.ContainsFunc(env, func(other string) bool { return strings.HasPrefix(other, deferredPrefix+name+"=") }) {
-			applied = append(applied, strings.TrimPrefix(v, deferredPrefix))
-		}
-	}
-	return applied
 }
 
 // shown is a path that stays visible below a hidden directory.

@@ -142,7 +142,8 @@ func TestLongLogOfADyingWorkerKeepsBothEnds(t *testing.T) {
 
 func TestWhatAWorkerTakesIsKnown(t *testing.T) {
 	s := start(t, `
-import subprocess
+import subprocess, time
+while time.process_time() < `+measurableSeconds+`: pass
 held = []
 def hold(mib):
     held.append(bytearray(mib << 20)); return sum(range(3000000))

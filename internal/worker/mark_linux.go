@@ -1,3 +1,5 @@
+//go:build !portable
+
 package worker
 
 import (
@@ -11,9 +13,6 @@ import (
 
 	"golang.org/x/sys/unix"
 )
-
-// markVariable carries a worker's mark in the environment of its processes.
-const markVariable = "FLOW_WORKER"
 
 // rlimitLocks is a resource limit that Linux keeps, inherits and shows but has
 // not enforced since 2.4: a place for the mark that a cleared environment

@@ -1,3 +1,5 @@
+//go:build !portable
+
 package worker
 
 import (
@@ -12,10 +14,6 @@ import (
 
 	"golang.org/x/sys/unix"
 )
-
-// spaceVariable instructs a watchdog to start its program in new namespaces. The program does not
-// inherit it.
-const spaceVariable = "FLOW_SPACE"
 
 // CanHide returns an error if this process cannot hide files from programs that run as the same
 // user.

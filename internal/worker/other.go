@@ -1,10 +1,9 @@
-//go:build !linux
+//go:build !unix
 
 package worker
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -12,8 +11,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Process is a worker. Elsewhere than on Linux there is none: nothing there
-// gives a process all its descendants back, so that none is left behind.
+// Process is a worker. Only Unix systems run workers.
 type Process struct{}
 
 func (l *Launcher) start(_ context.Context, env messages.Environment, _ func(...Event)) (*Process, error) {
@@ -40,29 +38,7 @@ func (p *Process) Printed(*messages.PrintedQuery) *messages.PrintedAnswer {
 	return &messages.PrintedAnswer{}
 }
 
-// CanHide says that nothing hides files from functions here.
-func (*Space) CanHide(string) error { return errors.New("isolation requires Linux") }
-
 type loops struct{}
-
-// Groups are none here.
-type Groups struct{}
-
-// NewGroups refuses to bound workers.
-func NewGroups(b Bounds, _ string) (*Groups, error) {
-	if b == (Bounds{}) {
-		return nil, nil
-	}
-	return nil, messages.Errorf(messages.Invalid, "start node", "--worker-memory, --worker-processes", "worker limits require Linux")
-}
-
-// Builds gives the way to no group.
-func (*Groups) Builds() string { return "" }
-
-func (*Groups) remove(string) error { return nil }
-func (*Groups) close() error        { return nil }
-
-func (mark) group() string { return "" }
 
 // Shares says that nothing runs side by side here.
 func Shares(messages.Environment) bool { return false }
@@ -76,17 +52,8 @@ func endMarked([]mark, ...int) int { return 0 }
 
 func removeAll(dir string) error { return os.RemoveAll(dir) }
 
-// BecomeSubreaper does nothing here.
-func BecomeSubreaper() error { return nil }
-
 // Watchdog refuses: it is Linux only.
 func Watchdog([]string) int {
 	fmt.Fprintln(os.Stderr, "watchdog: workers run on Linux only")
 	return 2
 }
-
-// CanBeApart says that nothing keeps functions apart here.
-func CanBeApart() error { return errors.New("isolation requires Linux") }
-
-// EnterApart is never started.
-func EnterApart([]string) int { return 2 }

@@ -145,6 +145,10 @@ def _function(executor: Executor, task: Any) -> Callable[..., Any]:
 
 
 def _resident_kib() -> int:
+    if sys.platform == "darwin":
+        import resource
+
+        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024  # the peak, in bytes
     with open("/proc/self/statm") as file:
         return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE") // 1024
 

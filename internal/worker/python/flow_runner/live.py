@@ -11,7 +11,7 @@ PROGRESS = 3 * 8 + 4120 + 8  # bytes of the progress area
 
 
 class Live:
-    """Memory shared with the node. worker/live_linux.go has the node's side.
+    """Memory shared with the node. worker/live_unix.go has the node's side.
 
     It starts with six numbers. Requests below the first were recalled by the node, and those below the second have
     had their turn. The next three are for following output: the call, the bytes printed, and the bytes printed once the

@@ -1,3 +1,5 @@
+//go:build unix
+
 package worker
 
 import (
@@ -14,8 +16,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/messages"
@@ -89,7 +89,7 @@ func (s *pipes) open() (err error) {
 	if s.turn, err = newTurn(); err != nil {
 		return err
 	}
-	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	fds, err := socketPair()
 	if err != nil {
 		return err
 	}

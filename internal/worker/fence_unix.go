@@ -1,3 +1,5 @@
+//go:build unix
+
 package worker
 
 import (
@@ -18,7 +20,7 @@ const fencePoll = 100 * time.Millisecond
 // bootTime returns the time since the machine booted, including suspensions.
 func bootTime() time.Duration {
 	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) // supported since Linux 2.6.39
+	_ = unix.ClockGettime(bootClock, &now) // the clock exists
 	return time.Duration(now.Nano())
 }
 

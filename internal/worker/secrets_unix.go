@@ -1,14 +1,13 @@
+//go:build unix
+
 package worker
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"strings"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -48,13 +47,4 @@ func (p *Process) writeSecrets(env messages.Environment) (map[string]string, err
 		variables[variable] = filepath.Join(p.dir, name)
 	}
 	return variables, root.Lchown(secretsDir, user, user)
-}
-
-// harden disables a worker's core dumps, which would contain secrets, and makes the OOM killer
-// prefer it to the node. It is called before the worker imports any code. It fails for an exited
-// process, and for another user's unless the node has the capabilities. Isolated workers therefore
-// do it themselves.
-func harden(pid int) {
-	_ = unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil)
-	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", pid), []byte("1000"), 0)
 }

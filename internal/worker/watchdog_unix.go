@@ -1,12 +1,16 @@
+//go:build unix
+
 package worker
 
 import (
+	"errors"
 	"fmt"
-	"math"
 	"os"
 	"os/signal"
 	"runtime"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -27,6 +31,28 @@ const (
 
 	// directVariable makes the watchdog apply deferred variables, because no EnterApart follows.
 	directVariable = "FLOW_DIRECT"
+)
+
+const (
+	// groupsVariable passes a worker's groups to its watchdog. The worker does not inherit it.
+	groupsVariable = "FLOW_GROUPS"
+	// entersVariable signals to the watchdog that the program enters the groups itself. It is not inherited
+	// either.
+	entersVariable = "FLOW_ENTERS"
+	// spaceVariable instructs a watchdog to start its program in new namespaces. The program does not
+	// inherit it.
+	spaceVariable = "FLOW_SPACE"
+	// markVariable carries a worker's mark in the environment of its processes.
+	markVariable = "FLOW_WORKER"
+)
+
+// The watchdog also runs on both sides of a container.
+const (
+	containerArg = "container" // the outer process's first argument, instead of a mark
+	insideArg    = "inside"    // the inner process's first argument
+
+	containerRecord = "container.json" // in a worker's directory; records the container to remove
+	removalLimit    = 20 * time.Second
 )
 
 // Descriptors that a watchdog inherits; the interpreter gets the first four under the same numbers.
@@ -61,7 +87,7 @@ func Watchdog(args []string) int {
 	// A parent-death signal fires when the thread that forked ends, not the process.
 	runtime.LockOSThread()
 	groups := take(groupsVariable)
-	attr := &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	attr := programAttributes()
 	if take(spaceVariable) != "" {
 		attr = ownNamespaces(attr)
 	}
@@ -113,7 +139,7 @@ func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups st
 		env = applyDeferred(env)
 	}
 	err = startInGroups(groups, func() (err error) {
-		pid, err = syscall.ForkExec(argv[0], argv, &syscall.ProcAttr{
+		pid, err = syscall.ForkExec(programPath(argv[0]), argv, &syscall.ProcAttr{
 			Env:   env,
 			Files: []uintptr{0, 1, 2, fdRequests, fdAnswers, fdLive, fdTurn},
 			Sys:   attr,
@@ -129,17 +155,6 @@ func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups st
 	unix.Close(fdLive)
 	unix.Close(fdTurn)
 	return pid, nil
-}
-
-// closeOnExec keeps descriptors from the interpreter: the lifeline, and any
-// that the node itself has inherited.
-func closeOnExec() {
-	if unix.CloseRange(fdRequests, math.MaxUint32>>1, unix.CLOSE_RANGE_CLOEXEC) == nil {
-		return
-	}
-	for _, fd := range []int{fdRequests, fdAnswers, fdLive, fdTurn, fdControl} { // before Linux 5.11
-		unix.CloseOnExec(fd)
-	}
 }
 
 // remind is when the interpreter gets SIGTERM once more. Python notes a signal and handles it between two of its
@@ -182,7 +197,7 @@ func watch(pid int, control *os.File, groups string) (status syscall.WaitStatus,
 		fenced = true
 	}
 	closeGroups(groups)
-	endDescendants(none)
+	endDescendants(pid, none)
 	if !known {
 		select {
 		case status = <-ended:
@@ -198,7 +213,7 @@ func reap(pid int, ended chan<- syscall.WaitStatus, none chan<- struct{}) {
 	for {
 		var status syscall.WaitStatus
 		got, err := syscall.Wait4(-1, &status, 0, nil)
-		if err == syscall.EINTR {
+		if errors.Is(err, syscall.EINTR) {
 			continue
 		}
 		if err != nil {
@@ -210,30 +225,6 @@ func reap(pid int, ended chan<- syscall.WaitStatus, none chan<- struct{}) {
 	}
 }
 
-// endDescendants kills until none is left: one that was just forked is found
-// the next time, since whoever loses its parent becomes this process's child.
-func endDescendants(none <-chan struct{}) {
-	began := time.Now()
-	for time.Since(began) < maxEnding {
-		pids := withChildren(os.Getpid())[1:]
-		if time.Since(began) > scanAfter {
-			pids = descendants(os.Getpid())
-		}
-		for _, pid := range pids {
-			_ = syscall.Kill(pid, syscall.SIGKILL)
-		}
-		select {
-		case <-none:
-			return
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
-}
-
-// scanAfter is when the watchdog starts to search all of the machine's processes for descendants.
-// That is slow, but the kernel's lists of children can be missing or incomplete (proc(5)).
-const scanAfter = 50 * time.Millisecond
-
 // maxEnding is how long a kill is repeated; a process that a full disk or a
 // dead mount holds in the kernel cannot be waited for longer.
 const maxEnding = 10 * time.Second
@@ -243,4 +234,15 @@ func describe(status syscall.WaitStatus) string {
 		return fmt.Sprintf("killed by signal %d (%s)", status.Signal(), unix.SignalName(status.Signal()))
 	}
 	return fmt.Sprintf("exited with status %d", status.ExitStatus())
+}
+
+// applyDeferred reverses Defer. A deferred variable replaces another one with its name.
+func applyDeferred(env []string) (applied []string) {
+	for _, v := range env {
+		name, _, _ := strings.Cut(v, "=")
+		if !slices.ContainsFunc(env, func(other string) bool { return strings.HasPrefix(other, deferredPrefix+name+"=") }) {
+			applied = append(applied, strings.TrimPrefix(v, deferredPrefix))
+		}
+	}
+	return applied
 }

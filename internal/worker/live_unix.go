@@ -1,3 +1,5 @@
+//go:build unix
+
 package worker
 
 import (
@@ -7,8 +9,6 @@ import (
 	"os"
 	"runtime"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -66,11 +66,10 @@ func (l live) begun() uint64 {
 }
 
 func newLive() (*os.File, error) {
-	fd, err := unix.MemfdCreate("flow-live", unix.MFD_CLOEXEC)
+	file, err := newSharedMemory()
 	if err != nil {
-		return nil, os.NewSyscallError("memfd_create", err)
+		return nil, err
 	}
-	file := os.NewFile(uintptr(fd), "live")
 	if err := file.Truncate(liveProgress + progressSize); err != nil {
 		file.Close()
 		return nil, err

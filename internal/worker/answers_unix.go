@@ -1,21 +1,8 @@
+//go:build unix
+
 package worker
 
-import (
-	"bytes"
-
-	"golang.org/x/sys/unix"
-)
-
-// resizeAnswers sets the capacity of the response pipe. A failure affects only speed.
-func (p *Process) resizeAnswers(large bool) {
-	size := 64 << 10 // the default
-	if large {
-		size = blobChunk
-	}
-	if raw, err := p.answers.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { _, _ = unix.FcntlInt(fd, unix.F_SETPIPE_SZ, size) })
-	}
-}
+import "bytes"
 
 // addPrinted adds to an answer what programs printed that the function ran. Of
 // answers that were read together the first, which is fresh, gets what was printed
