@@ -210,10 +210,10 @@ func goingOn(call *messages.CallInfo, failed error) error {
 		return hinted{failed, "pass a smaller value or a file name; flowcli task run --json-lines accepts any number of lines"}
 	}
 	if call.Kind.Durable() && stateOf(call) == "failed" {
-		return hinted{failed, fmt.Sprintf("flowcli workflow show %s shows the call's turns; after a fix, spawn the code and run: flowcli workflow rerun %[1]s", call.Id)}
+		return hinted{failed, fmt.Sprintf("flowcli workflow show %s shows the call's turns; after a fix, spawn the code and run: flowcli rerun %[1]s", call.Id)}
 	}
 	if call.IsWorkflow || call.Workflow != "" {
-		hint := "flowcli workflow rerun " + call.Id + " reruns the parts that did not finish; commit and spawn any code fix first"
+		hint := "flowcli rerun " + call.Id + " reruns the parts that did not finish; commit and spawn any code fix first"
 		if step := call.Error.GetCall(); step != "" && step != call.Id {
 			hint = "flowcli task show " + step + " shows the step's input; " + hint
 		}

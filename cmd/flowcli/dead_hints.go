@@ -25,7 +25,7 @@ func (c *cli) withLetterHint(cmd *cobra.Command) *cobra.Command {
 		}
 		refusal := messages.Errorf(messages.NotFound, cmd.Name(), "dead letter "+ids[0], "this call's failure is recorded under its parent call %s (%s); use the ID %[1]s instead", letter.Id, letter.Socket)
 		if cmd.Name() == "redrive" && !letter.IsWorkflow {
-			return refusal.WithHint("`flowcli workflow rerun %s` resumes from the failed part; `flowcli dead redrive %[1]s` starts from the beginning", letter.Id)
+			return refusal.WithHint("`flowcli rerun %s` resumes from the failed part; `flowcli dead redrive %[1]s` starts from the beginning", letter.Id)
 		}
 		return refusal.WithHint("flowcli dead %s %s", cmd.Name(), letter.Id)
 	}

@@ -146,7 +146,7 @@ func TestAPartOfADeadLetterNamesThat(t *testing.T) {
 	part := f.calls[1]
 	f.calls[0].Id, part.Id, part.Flowparent, part.Parent, part.Error = deadID(0), deadID(9), deadID(0), deadID(0), &messages.Failure{Type: "ValueError"}
 	s := newShell(t, f)
-	for verb, want := range map[string]string{"redrive": "flowcli workflow rerun " + deadID(0), "drop": "flowcli dead drop " + deadID(0)} {
+	for verb, want := range map[string]string{"redrive": "flowcli rerun " + deadID(0), "drop": "flowcli dead drop " + deadID(0)} {
 		line := []string{"dead", verb, part.Id}
 		if verb == "drop" {
 			line = append(line, "--yes")

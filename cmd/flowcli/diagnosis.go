@@ -88,7 +88,7 @@ func (s *diagnosis) diagnoseStarting(others []occupant) {
 	case s.cause == "memory":
 		s.fixes = []string{"flowcli update processor " + o.Name + " --memory SIZE", "start a node with more memory"}
 	case s.cause == "node_drained", s.cause == "node_down":
-		s.fixes = []string{"flowcli node ls"}
+		s.fixes = []string{"flowcli ls nodes"}
 	}
 	for _, d := range s.placed { // show the build's progress
 		if last := briefly(d.Message); d.Status == "building" && last != "" {

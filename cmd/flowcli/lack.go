@@ -62,7 +62,7 @@ func (c *cli) tellLack(ctx context.Context, o *messages.Object) {
 	case has > 0:
 		hint = "start another node if you need more CPUs (calls that wait for other calls use none)"
 	case len(others) == 0:
-		hint = "start a node; flowcli node ls lists the current nodes"
+		hint = "start a node; flowcli ls nodes lists the current nodes"
 	default: // each has one: nobody gets a second while somebody has none
 		hint = "start another node, or free a CPU: flowcli proc stop " + others[0].name
 	}

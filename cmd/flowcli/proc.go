@@ -76,7 +76,7 @@ If the processor is pinned with --hostname, it is pinned to the new node instead
 			return err
 		}
 		if *to == "" {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), name, "missing required --to").WithHint("pass --to NODE or --to any; flowcli node ls lists the nodes")
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), name, "missing required --to").WithHint("pass --to NODE or --to any; flowcli ls nodes lists the nodes")
 		}
 		net, err := c.connect()
 		if err != nil {

@@ -145,7 +145,7 @@ func (c *cli) printStatus(s *networkStatus) error {
 	labels, values := []string{"Network", "Status", "Nodes", "Processors", "Sockets", "Calls", "Failures", "Approvals", "Warnings"}, []string{
 		s.info.Name, s.health(), fmt.Sprintf("%d of %d up, %s", s.up, len(s.info.Nodes), redundancy), count(s.processors, ""), sockets,
 		count(s.running, "") + " running, " + count(s.queued, "") + " queued",
-		count(s.failures, "flowcli failures"), count(s.approvals, "flowcli workflow ls --waiting"), count(&s.warnings, "flowcli doctor"),
+		count(s.failures, "flowcli ls dead"), count(s.approvals, "flowcli workflow ls --waiting"), count(&s.warnings, "flowcli doctor"),
 	}
 	if s.info.Backup != nil {
 		labels, values = append(labels, "Backup"), append(values, netinfo.BackupText(s.info.Backup))

@@ -89,7 +89,7 @@ flowcli task logs -s pyfi.processors.sample.do_this --state failed`,
 	return cmd
 }
 
-const printsNothing = "a workflow has no logs of its own; to see the logs of its steps, run: flowcli task logs -t %s"
+const printsNothing = "a workflow has no logs of its own; to see the logs of its steps, run: flowcli logs -t %s"
 
 // logsOfMany prints the logs of calls, the oldest first, each under a line that names it.
 func (c *cli) logsOfMany(ctx context.Context, net *client.Client, wanted *callQuery, view *logView) error {

@@ -121,13 +121,13 @@ func TestWorkflowStartTimeIsReceiveTime(t *testing.T) {
 	}
 	wants(t, s.run("workflow", "ls", "-i"), 0, f.calls[0].Id+"\n")
 	f.calls[0].Error = &messages.Failure{Type: "ValueError", Path: "1", Call: "0193a1b2-c3d4-7001-8f00-0123456789ab"}
-	complains(t, s.run("task", "result", f.calls[0].Id), 1, "workflow rerun "+f.calls[0].Id, "task show "+f.calls[0].Error.Call)
+	complains(t, s.run("task", "result", f.calls[0].Id), 1, "flowcli rerun "+f.calls[0].Id, "task show "+f.calls[0].Error.Call)
 }
 
 func TestWorkflowLogsPointToSteps(t *testing.T) {
 	f := callsIn("failed")
 	f.calls[0].IsWorkflow = true
-	if r := newShell(t, f).run("task", "logs", f.calls[0].Id); r.code != 0 || !strings.Contains(r.err, "flowcli task logs -t "+f.calls[0].Tracking) {
+	if r := newShell(t, f).run("task", "logs", f.calls[0].Id); r.code != 0 || !strings.Contains(r.err, "flowcli logs -t "+f.calls[0].Tracking) {
 		t.Errorf("%+v", r)
 	}
 }

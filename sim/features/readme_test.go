@@ -24,7 +24,7 @@ func TestReadmeAndThenTutorialWorkAsShown(t *testing.T) {
 	shell.check("make -C ~/flow GO=true install", "") // the programs are already built
 	shell.check("test -x ~/.local/bin/flow-node && test -x ~/.local/bin/flowcli", "")
 	shell.followPage("README.md")
-	shell.check("deactivate", "") // the tutorial does not need the Python package
+	shell.check("deactivate; kill $! && wait $!", "") // Ctrl-C for flowcli dev
 	shell.followPage("docs/start.md")
 	for _, alias := range []string{"flow", "pyfi"} {
 		shell.check(fmt.Sprintf("source <(%[1]s completion bash) && complete -p %[1]s", alias), "complete ... "+alias)

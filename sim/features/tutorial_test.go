@@ -164,7 +164,13 @@ func (s *pageShell) follow(command, shown string) {
 		chaos.Succeeds(s.t, chaos.Poll(ctx, "the node to be ready", func() bool { _, ready := node.Ready(); return ready }))
 		// A new network is ready just before it gets its feature level.
 		chaos.Succeeds(s.t, chaos.Poll(ctx, "the feature level to rise", func() bool { return chaos.NetworkOf(s.t, node).FeatureLevel == messages.FeatureLevel }))
-	case command == "flowcli dev &", command == "flowcli dev --replace &":
+	case strings.HasPrefix(command, "flowcli dev"):
+		if !strings.HasSuffix(command, "&") { // it starts a node, and the reader opens another terminal
+			port, err := testports.Reserve(loopback)
+			chaos.Succeeds(s.t, err)
+			s.ports[port] = true
+			command = fmt.Sprintf("env FLOW_PORT=%d %s &", port, command)
+		}
 		s.check(": >~/dev.log; >~/dev.log 2>&1 command "+command, shown) // not the shell function, so that $! is flowcli
 		var output string
 		if err := chaos.Poll(ctx, "the first deployment", func() bool { output, _ = s.run("cat ~/dev.log"); return strings.Contains(output, "Watching") }); err != nil {

@@ -51,6 +51,13 @@ var stages = []stage{
 		script: goTest + ` -v -count=1 -tags kubernetes,grpcnotrace ./sim/kubernetes`},
 	{name: "e2e", suite: check, about: "the drills, the manual's commands and the other end-to-end tests", after: []string{"e2e-build", "basic-env", "python-env", "programs-env", "release-env", "npm"},
 		each: except(e2eTests, journeys+"|"+withBrokers), script: e2eTest},
+	// The journey finds the SDK beside the folder of the programs.
+	{name: "portable", suite: check, about: "the node for macOS, on Linux", heavy: true, after: []string{"e2e-build"}, programs: []string{"ps", "lsof"}, script: `
+		export GOGC=400 NEW_BIN=$ROOT/bin/portable/bin
+		` + goTest + ` -tags portable,grpcnotrace -v -short ${SHORT:+-run 'Portable|NothingIsLeft|NextRun|Fence|Terminate|Connection'} ./internal/worker ./internal/api/guard
+		go build -tags portable,grpcnotrace -ldflags='-s -w' -o "$NEW_BIN/" ./cmd/node
+		ln -sf "$ROOT/bin/flowcli" "$NEW_BIN/"; ln -sfn "$ROOT/sdk" bin/portable/sdk
+		set features/TestInitInPython; ` + e2eTest},
 	{name: "e2e-tools", suite: check, about: "the programs of make demo and make failover", after: []string{"e2e-build"},
 		script: goTest + ` -p 1 -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim/chaos/{demo,failover}`},
 	{name: "conformance", suite: check, about: "the guarantees of every way to send a call", after: []string{"binaries", "basic-env"},
