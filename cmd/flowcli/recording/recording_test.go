@@ -96,7 +96,7 @@ func TestArgumentsMustFitTheParameters(t *testing.T) {
 		for _, name := range strings.Fields(test.named) {
 			args.Named = append(args.Named, &messages.NamedValue{Name: name, Value: []byte("0")})
 		}
-		if got := (&Function{Function: &messages.Function{Parameters: parameters}, destructures: test.isNodeJS}).Misfit(args); got != test.want {
+		if got := (&Function{Function: &messages.Function{Parameters: parameters}, destructures: test.destructures}).Misfit(args); got != test.want {
 			t.Errorf("%+v: got %q", test, got)
 		}
 	}
