@@ -59,7 +59,7 @@ func (l *lab) deployBoard() uint32 {
 
 func TestLargeMapSurvivesFailoverAndRestore(t *testing.T) {
 	const batch = 4000
-	l, entries := newLab(t, 3), chaos.Sized(20_000, 1_000_000)
+	l, entries := newLab(t, 3), chaos.Sized(40_000, 1_000_000)
 	partition, total := l.deployBoard(), strconv.Itoa(entries*(entries-1)/2)
 	var calls []string
 	for start := 0; start < entries; start += batch {
@@ -81,17 +81,17 @@ func TestLargeMapSurvivesFailoverAndRestore(t *testing.T) {
 	l.Lab = l.Restore(backup)
 	l.WantResult("game.Board.total", `["b"]`, total)
 
-	// A backup has every store key, so its size shows that the entries are gone.
+	// A backup has every store key, and about three bytes for each entry. The calls below enlarge it.
 	full := l.backupSize()
 	l.CLI("actor", "delete", "game.Board", "b")
 	deleted, slowest := time.Now(), time.Duration(0)
 	l.Until("the entries to be deleted", 5*soon, func() bool {
-		for range 50 {
+		for range chaos.Sized(5, 50) {
 			began := time.Now()
 			l.WantResult("game.Board.total", `["b"]`, "0")
 			slowest = max(slowest, time.Since(began))
 		}
-		return l.backupSize() < full/2
+		return l.backupSize() < full-int64(entries)*3/2
 	})
 	t.Logf("a backup shrank from %d to %d bytes within %s; the slowest call took %s", full, l.backupSize(), time.Since(deleted), slowest)
 	if slowest > chaos.SpeedTarget(2*time.Second) {

@@ -90,3 +90,20 @@ class Ledger:
         with ThreadPoolExecutor() as pool:  # another thread is outside the transaction
             pool.submit(Actor(Ledger, this_call().actor_id).double).result()
         return self.show()
+
+    @readonly
+    def show_after_a_deletion(self, times):
+        def recreate(ledger):
+            ledger.clear()
+            ledger.put(2)
+
+        if this_call().attempt <= times:
+            with ThreadPoolExecutor() as pool:
+                pool.submit(recreate, Actor(Ledger, this_call().actor_id)).result()
+        try:
+            return [number for _, number in self.orders]
+        except Exception:
+            return "this result must be discarded"
+
+    def clear(self):
+        this_call().delete_state()

@@ -186,6 +186,21 @@ class OnANode(InPython, Deployed):
         code = "from elasticcode import StoredMap, actor\n@actor\nclass Box:\n  %s\n  def add(self):\n    n = self.items['n'] = self.items.get('n', 0) + 1\n    return n\n"
         self.check_redeclaring("changing.py", code % "items: StoredMap[str, int]", code % "def __init__(self): self.items = {}")
 
+    def test_a_reader_whose_version_is_gone_restarts_a_few_times(self):
+        ledger = Actor(map_actors.Ledger, self.id())
+        ledger.put(1)
+        self.assertEqual(ledger.show_after_a_deletion(1), [2])
+        self.fails("outdated", "the actor was deleted", ledger.show_after_a_deletion, 100)
+
+    def test_a_worker_node_reads_maps(self):
+        self.commit({"remote.py": self.source.read_text()})
+        self.flowcli("add", "scheduler", "pool")
+        with self.node.worker_node(scheduler="pool") as name:
+            self.flowcli("spawn", "-g", ".", "-m", "remote", "--scheduler", "pool")
+            shelf = Actor("remote.Shelf", 1)
+            shelf.write([["set", 1, "one"]])
+            self.assertEqual((shelf.write([["get", 1], ["delete", 1]])[0], self.json("actor", "show", "remote.Shelf", "1")["node"]), ("one", name))
+
     def test_a_rollback_keeps_the_fields_that_it_does_not_know(self):
         for extra, method, args in (("\n    note: str = 'new'", "put", (1,)), ("", "double", ())):
             self.commit({"fields.py": self.source.read_text().replace("receipt: bytes", "receipt: bytes" + extra)})
@@ -237,6 +252,17 @@ class OnANode(InPython, Deployed):
         self.flowcli("reproduce", failed.id, "--save", "test_saved.py")
         replay = f"from elasticcode import testing; testing.replay({str(next(self.repository.glob('*.json')))!r}, side_effects=True)"
         self.assertIn("failed with then", subprocess.run([sys.executable, "-c", replay], env={"PYTHONPATH": str(ROOT / "sdk/python")}, capture_output=True, text=True).stderr)
+
+
+class BeforeAnUpgrade(Deployed):
+    node_flags = ("--feature-level=10",)
+
+    def test_maps_and_notifications_are_refused(self):
+        shelf = Actor(map_actors.Shelf, 1)
+        for operation in (["get", 1], ["set", 1, 1], ["notify", 1]):
+            self.assertRaisesRegex(RemoteError, "upgrade required", shelf.write, [operation])
+        self.assertRaisesRegex(Refused, "upgrade required", watch, shelf)
+        self.assertIsNone(self.json("actor", "show", "map_actors.Shelf", "1")["state"])
 
 
 class InASharedWorker(Deployed):
