@@ -32,6 +32,7 @@ type Actors struct {
 type class struct {
 	processor *messages.Object
 	name      string
+	network   string // the network's ID, which a restore changes
 }
 
 // List returns a page of the actors of a class that have state, or the actors with the given IDs.
@@ -175,6 +176,7 @@ func (s *Actors) class(ctx context.Context, op, name string) (c class, err error
 		return c, messages.Errorf(messages.Invalid, op, "class "+name, "invalid class name: must be PROCESSOR.CLASS, such as shop.Cart")
 	}
 	err = s.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		c.network, _, _ = model.Network(view)
 		if c.processor, c.name = model.FindClass(view, name); c.processor != nil {
 			return nil
 		}

@@ -32,16 +32,20 @@ func (s *Actors) Watch(ctx context.Context, request *connect.Request[messages.Wa
 	if err != nil {
 		return nil, err
 	}
+	offset, err := c.importOffset(m.Offset)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Class, m.ActorId))
+	}
 	// A replica waits only briefly. Each query is linearizable, because a lagging replica would not
 	// know the offset.
-	for offset, deadline := m.Offset, time.Now().Add(limit); ; {
+	for deadline := time.Now().Add(limit); ; {
 		bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 		response, err := s.query(bounded, &messages.QueryRequest{Group: c.processor.GetProcessor().Partition, Query: &messages.QueryRequest_Notifications{
 			Notifications: &messages.NotificationsQuery{Processor: c.processor.Id, Class: c.name, ActorId: m.ActorId, Offset: offset, Timeout: time.Until(deadline).Milliseconds()}}})
 		cancel()
 		page := response.GetNotifications()
 		if err = cmp.Or(err, ctx.Err()); err != nil || len(page.GetNotifications()) > 0 || time.Until(deadline) < time.Millisecond {
-			return rpc.Respond(page, rpc.Annotate(ctx, err, op, subjectOf(m.Class, m.ActorId)))
+			return rpc.Respond(c.exportOffsets(page), rpc.Annotate(ctx, err, op, subjectOf(m.Class, m.ActorId)))
 		}
 		offset = page.GetNextOffset()
 	}

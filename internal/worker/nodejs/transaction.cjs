@@ -94,7 +94,8 @@ class Transaction {
   }
 
   /** @param {string} name */
-  openMap(name) {
+  openMap(name, setting = false) {
+    if (setting && this.deleted) throw new BadResult(`the new entry of ${name} would be lost, because deleteState() takes effect when the method returns; submit another call that sets it`);
     return this.#checkedWrites().open(name);
   }
 

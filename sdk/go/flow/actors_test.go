@@ -138,6 +138,9 @@ func TestWatchersGetCommittedNotifications(t *testing.T) {
 			flow.StoredMap[int, int]("Held").Set(tx, 1, 1)
 		case "long key":
 			flow.StoredMap[string, int]("m").Set(tx, strings.Repeat("k", 513), 1)
+		case "reset":
+			tx.DeleteState()
+			flow.StoredMap[int, int]("m").Set(tx, 1, 1)
 		case "delete":
 			tx.DeleteState()
 		}
@@ -148,6 +151,7 @@ func TestWatchersGetCommittedNotifications(t *testing.T) {
 	must(say.Run(ctx, n.Client, "a", "one"))
 	is(t, errorOf(say.Run(ctx, n.Client, "a", "field")), flow.ErrBadValue, "new name")
 	is(t, errorOf(say.Run(ctx, n.Client, "a", "long key")), flow.ErrBadResult, "limit 512")
+	is(t, errorOf(say.Run(ctx, n.Client, "a", "reset")), flow.ErrBadResult, "would be lost")
 	must(say.Run(ctx, n.Client, "a", "two"))
 	equal(t, must(w.Next(ctx)), "one")
 	equal(t, must(must(flow.Watch[string](ctx, n.Client, "t.Room", "a", w.Offset())).Next(ctx)), "two")

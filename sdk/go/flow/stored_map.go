@@ -58,7 +58,11 @@ func (m StoredMap[K, V]) Set(tx *Tx, key K, value V) { m.write(tx, key, &value) 
 func (m StoredMap[K, V]) Delete(tx *Tx, key K) { m.write(tx, key, nil) }
 
 func (m StoredMap[K, V]) write(tx *Tx, key K, value any) {
-	if open, k, err := m.open(tx, key); tx.actor.fail(err) == nil {
+	open, k, err := m.open(tx, key)
+	if value != nil && tx.actor.changes.DeleteState {
+		err = rejectf(ErrBadResult, "the new entry of %s would be lost, because DeleteState takes effect when the method returns; submit another call that sets it", string(m))
+	}
+	if tx.actor.fail(err) == nil {
 		e := cmp.Or(open.entries[string(k.text)], &mapEntry{mapKey: k, key: key})
 		e.value, e.written, open.entries[string(k.text)] = value, true, e
 	}

@@ -31,11 +31,13 @@ class StoredMap(Generic[K, V]):
     __flow_map__ = True
     _name = ""  # of the attribute
 
-    def _open(self) -> OpenMap:
+    def _open(self, setting: bool = False) -> OpenMap:
         running = _scope.current.get()
         if not self._name or running is None:
-            raise Refused("a StoredMap works only in a method of an @actor, and must be declared in the class body, as in `scores: StoredMap[str, int]`")
-        return running.open_map(self._name)
+            raise Refused(
+                "a StoredMap works only in a method of an @actor, on its thread or through asyncio.to_thread, and must be declared in the class body, as in `scores: StoredMap[str, int]`"
+            )
+        return running.open_map(self._name, setting)
 
     @overload
     def get(self, key: K) -> V | None: ...
@@ -56,13 +58,17 @@ class StoredMap(Generic[K, V]):
             raise ValueError(f"limit must be an integer that is not negative, or None, not {limit!r}")
         return self._open().range(start, stop, bool(reverse), limit)
 
+    def keys(self) -> Iterator[K]:
+        """Yields the keys in order. To read the values too, `range` needs far fewer requests."""
+        return iter(self)  # without this method, dict() would take each key for a pair
+
     def __getitem__(self, key: K) -> V:
         if (value := self.get(key, _ABSENT)) is _ABSENT:
             raise KeyError(key)
         return cast("V", value)
 
     def __setitem__(self, key: K, value: V) -> None:
-        self._open().put(key, value)
+        self._open(setting=True).put(key, value)
 
     def __delitem__(self, key: K) -> None:
         self._open().delete(key)

@@ -41,6 +41,8 @@ export class Shelf {
     if (name === "clear") for await (const [key] of entries.range()) entries.delete(key);
     if (name === "large blob") entries.set(0, Buffer.alloc(1 << 20));
     if (name === "assign") this[first] = second;
+    if (name === "index") entries[first] = second;
+    if (name === "size") return entries.size;
     if (name === "notify") thisCall().notify(first);
     if (name === "delete state") thisCall().deleteState();
     if (name === "fail") throw new Error(`failed with ${await entries.get(first)}`);

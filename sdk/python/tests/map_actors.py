@@ -40,6 +40,8 @@ class Shelf:
             return entries[args[0]] if args[0] in entries else "absent"
         if name == "range":
             return list(entries.range(*args))
+        if name == "dict":
+            return repr(dict(entries))
         if name == "set":
             entries[args[0]] = args[1]
         elif name == "delete" and args[0] in entries:

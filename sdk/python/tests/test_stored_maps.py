@@ -76,6 +76,7 @@ class AnyLanguage:
             "notifications are too large": [["notify", "x" * (256 << 10)]],
             "blob|binary": [["large blob"]],
             "state is too large.*StoredMap": [["assign", "text", "x" * (256 << 10)]],
+            "would be lost": [["delete state"], ["set", 1, 1]],
             "cannot be replaced": [["assign", "entries", {}]],
         }.items():
             with self.subTest(text):
@@ -115,6 +116,9 @@ class InPython(AnyLanguage):
         self.fails("bad_result", "a key of Ledger.orders", ledger.put, "two")
         self.fails("bad_result", "Ledger.orders.*Order", ledger.put, 2, False)
         self.assertEqual(ledger.show(), "[(('ada', 1), Order(total=Decimal('2.20'), days={datetime.date(2030, 1, 2)}, receipt=b'r'))]")
+
+    def test_dict_does_not_take_keys_for_pairs(self):
+        self.assertEqual(self.shelf.write([["set", "de", 1], ["set", [7, "ada"], 2], ["dict"]])[-1], "{'de': 1, (7, 'ada'): 2}")
 
     def test_a_read_only_method_keeps_its_version(self):
         ledger = Actor(map_actors.Ledger, self.id())
@@ -284,6 +288,10 @@ class InNodeJS(AnyLanguage, Deployed):
         code = 'import { StoredMap } from "elasticcode";\n/** @actor */\nexport class Box { items = %s; async add() { %s } }\n'
         as_map = code % ("new StoredMap()", 'const n = 1 + (await this.items.get("n") ?? 0); this.items.set("n", n); return n;')
         self.check_redeclaring("changing.mjs", as_map, code % ("{}", "this.items.n = 1;"))
+
+    def test_a_map_cannot_be_mistaken_for_an_object_or_a_built_in_map(self):
+        self.fails("TypeError", "not stored; use set", self.shelf.write, [["index", "ada", 1]])
+        self.fails("TypeError", "has no size", self.shelf.write, [["size"]])
 
     def test_the_client_watches(self):
         self.assertEqual(Socket("map_actors.follow")(self.id()), [1, 2, 2, "early", "Gone"])

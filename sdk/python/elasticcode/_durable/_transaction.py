@@ -119,7 +119,9 @@ class Transaction:
     def notify(self, value: Any) -> None:
         self._writes().notify(value)
 
-    def open_map(self, name: str) -> OpenMap:
+    def open_map(self, name: str, setting: bool) -> OpenMap:
+        if setting and self.deleted:
+            raise Rejected(f"the new entry of {name} would be lost, because delete_state() takes effect when the method returns; submit another call that sets it")
         return self._writes().open(name)
 
     def _writes(self) -> Writes:

@@ -1,0 +1,41 @@
+package keyed
+
+import (
+	"fmt"
+	"hash/crc32"
+	"strings"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// offsetPrefix starts the offsets that clients see. A partition's own offsets are not unique, because a
+// restore rewinds them, and a recreated processor can be in another partition.
+func (c class) offsetPrefix() string {
+	return fmt.Sprintf("%08x-", crc32.ChecksumIEEE([]byte(c.network+" "+c.processor.Id)))
+}
+
+// importOffset converts a client's offset to the partition's.
+func (c class) importOffset(offset string) (string, error) {
+	rest, current := strings.CutPrefix(offset, c.offsetPrefix())
+	switch {
+	case offset == "" || offset == "0":
+		return offset, nil
+	case strings.Count(offset, "-") != 2:
+		return "", messages.Errorf(messages.Invalid, "", "", "invalid offset %.60q", offset).
+			WithHint("use the offset of a notification, or 0 for the oldest stored one")
+	case !current:
+		return "", messages.Errorf(messages.Gone, "", "", "the network was restored or the processor was deleted after offset %.60s", offset).
+			WithHint("watch without an offset, and then read the actor's state again")
+	}
+	return rest, nil
+}
+
+// exportOffsets converts the offsets of a partition's page, which may be nil.
+func (c class) exportOffsets(page *messages.WatchActorResponse) *messages.WatchActorResponse {
+	prefix := c.offsetPrefix()
+	exported := &messages.WatchActorResponse{NextOffset: prefix + page.GetNextOffset()}
+	for _, n := range page.GetNotifications() {
+		exported.Notifications = append(exported.Notifications, &messages.Notification{Value: n.Value, Offset: prefix + n.Offset})
+	}
+	return exported
+}
