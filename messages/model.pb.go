@@ -1078,9 +1078,10 @@ type Processor struct {
 	SecretFiles []string `protobuf:"bytes,111,rep,name=secret_files,json=secretFiles,proto3" json:"secret_files,omitempty"`
 	// If true, `minSlots` can reserve all CPUs of a node, leaving none for other processors.
 	ForceMin bool `protobuf:"varint,130,opt,name=force_min,json=forceMin,proto3" json:"force_min,omitempty"`
-	// An optional shell command that runs after a Node.js project is installed.
+	// An optional shell command that runs after a Node.js project is installed, or before a Go app is
+	// compiled.
 	Build string `protobuf:"bytes,150,opt,name=build,proto3" json:"build,omitempty"`
-	// The kind of app: `python`, `django`, `celery` or `nodejs`. Flow finds an app's tasks by
+	// The kind of app: `python`, `django`, `celery`, `nodejs` or `go`. Flow finds an app's tasks by
 	// importing `module` in a worker, and creates a socket for each task. If empty, the processor is
 	// a single module, not an app.
 	App string `protobuf:"bytes,170,opt,name=app,proto3" json:"app,omitempty"`

@@ -277,6 +277,8 @@ var systemFields = map[string]string{
 	"source.partition":              "chosen by the network",
 	"source.starts":                 "counted by the network",
 	"source.resumes":                "counted by the network",
+	"source.start_time":             "recorded by the network",
+	"source.declared_start":         "recorded by the network",
 	"source.report":                 "measured",
 	"sink.behind":                   "measured",
 	"sink.since":                    "measured",
