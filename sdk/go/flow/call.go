@@ -42,8 +42,8 @@ type Status struct {
 
 // Progress is what a function has reported with [Attempt.Progress].
 type Progress struct {
-	Done    int64 `json:",string"`
-	Total   int64 `json:",string"` // 0 if it is unknown
+	Done    int64
+	Total   int64 // 0 if it is unknown
 	Message string
 }
 
@@ -51,7 +51,7 @@ type Progress struct {
 func (c *Call[Out]) Status(ctx context.Context) (Status, error) {
 	var info callInfo
 	err := c.client.post(ctx, "Tasks/GetCall", object{"id": c.id, "progress": true}, &info)
-	return info.Status, err
+	return Status{info.State, info.Waiting, info.Stalled, Progress(info.Progress)}, err
 }
 
 // An Item is a value that a call has emitted.
@@ -98,7 +98,11 @@ func (c *Call[Out]) Items(ctx context.Context, offset int64) iter.Seq2[Item, err
 
 // callInfo is the JSON form of flow.v1.CallInfo.
 type callInfo struct {
-	Status
+	State, Waiting, Stalled string
+	Progress                struct {
+		Done, Total int64 `json:",string"`
+		Message     string
+	}
 	ID, Workflow CallID
 	Result       string
 	ResultSize   string // is set if the response omits a large result

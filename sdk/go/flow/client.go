@@ -33,12 +33,15 @@ type Config struct {
 //
 // With the context of a task, its calls belong to the task's run, and the task lends its CPU to other
 // calls while it waits.
-type Client struct{ transport api.Transport }
+type Client struct {
+	transport api.Transport
+	stalls    context.Context // under flowtest, it is cancelled with the reason for the first stall
+}
 
 // NewClient returns a client. It checks the given addresses, but connects only on the first request.
 func NewClient(config Config) (*Client, error) {
 	config.Addresses = slices.Clone(config.Addresses)
-	c := &Client{api.Transport{Config: api.Config(config)}}
+	c := &Client{transport: api.Transport{Config: api.Config(config)}}
 	if len(config.Addresses) > 0 {
 		if err := c.transport.Resolve(); err != nil {
 			return nil, err
@@ -71,7 +74,14 @@ func (c *Client) request(ctx context.Context, r api.Request, response any) error
 		}
 		r.Parent = a.call.ID
 	}
-	return c.transport.Post(ctx, r, response)
+	if c.stalls == nil || !r.Polls {
+		return c.transport.Post(ctx, r, response)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.stalls, cancel)()
+	err := c.transport.Post(ctx, r, response)
+	return cmp.Or(context.Cause(c.stalls), err)
 }
 
 // send submits a call with Tasks/Run or Tasks/Submit.

@@ -117,7 +117,7 @@ func (e *cacheEntry) resume(a *attempt, f *function) (func(*attempt) ([]byte, er
 		}
 		return nil, response
 	case d.open[request] != nil && d.open[request].step != nil:
-		a.parent = d
+		a.parent, d.stepRan = d, true
 		return d.open[request].step, wire.Response{}
 	default:
 		err = d.mismatch("", "the replayed function did not request the step "+a.context.Step.Name)
@@ -131,6 +131,9 @@ func (e *cacheEntry) catchUp(a *attempt, f *function) (missing int, err error) {
 	t := a.context.Turn
 	if t.Version > replayVersion {
 		return 0, stallf(errMismatch, "the call uses version %d of the replay rules, but this worker supports only version %d", t.Version, replayVersion)
+	}
+	if d := e.durable; d != nil && d.stepRan && a.runner.hello.Checked && a.context.Step.Request == 0 {
+		e.evict()
 	}
 	if d := e.durable; d != nil {
 		if usable, known := d.serves(a); !known {

@@ -69,6 +69,22 @@ func TestDurableFunctions(t *testing.T) {
 			echo.Submit(d, 1, flow.Key("k"))
 			return nil, nil
 		}},
+		"a step's change to a captured variable is lost": {want: "0", f: func(d *flow.Durable) (any, error) {
+			captured := 0
+			for i := range 8 {
+				must(flow.Step(d, "set", func(context.Context, int) (none, error) { captured = 1; return none{}, nil }, i).Wait(d))
+				if captured != 0 {
+					break
+				}
+			}
+			return captured, nil
+		}},
+		"a step needs exported fields": {want: "[true true]", f: func(d *flow.Durable) (any, error) {
+			type hidden struct{ n int }
+			_, in := flow.Step(d, "in", func(_ context.Context, h hidden) (int, error) { return h.n, nil }, hidden{1}).Wait(d)
+			_, out := flow.Step(d, "out", func(context.Context, int) ([]*hidden, error) { panic("the step ran") }, 1).Wait(d)
+			return []bool{errors.Is(in, flow.ErrBadResult), errors.Is(out, flow.ErrBadResult)}, nil
+		}},
 		"time and random values repeat": {want: "1", f: func(d *flow.Durable) (any, error) {
 			start := d.Now()
 			err := d.All(echo.Submit(d, start.Nanosecond()+d.Rand().IntN(1e9)), d.After(time.Hour))
@@ -90,7 +106,7 @@ func TestDurableFunctions(t *testing.T) {
 		}},
 	}
 	const run = flow.Socket[string, any]("t.run")
-	n, ctx := flowtest.Start(t, flow.HandleTask(echo, same),
+	handlers := []flow.Handler{flow.HandleTask(echo, same),
 		flow.HandleDurable(run, func(d *flow.Durable, name string) (any, error) { return cases[name].f(d) }),
 		flow.HandleTask(flaky, func(ctx context.Context, n int) (int, error) {
 			if flow.ThisCall(ctx).Retries < n {
@@ -107,13 +123,19 @@ func TestDurableFunctions(t *testing.T) {
 			}
 			asked.Reply(d, sum+asked.Value)
 			return summer.ContinueAsNew(d, sum+asked.Value)
-		})), t.Context()
+		})}
+	n, ctx := flowtest.Start(t, handlers...), t.Context()
 	for name, c := range cases {
+		n := n
+		if c.stalled != nil { // a stall ends all later waits on its node
+			n = flowtest.Start(t, handlers...)
+		}
 		call := must(run.Enqueue(ctx, n.Client, name))
 		n.Advance(3 * time.Hour)
 		t.Run(name, func(t *testing.T) {
 			if status := must(call.Status(ctx)); c.stalled != nil {
 				contains(t, status.Stalled, c.stalled...)
+				contains(t, fmt.Sprint(errorOf(call.Result(ctx))), c.stalled...)
 				return
 			} else if status.State == "queued" {
 				t.Fatalf("%+v", status)

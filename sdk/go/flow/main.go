@@ -79,12 +79,14 @@ func (r *runner) startLocal(helloFile string) error {
 }
 
 // NewTestWorker returns the main function of a worker that replays every turn. Package flowtest finds
-// it with a type assertion on a Handler, so that it is not part of the API.
-func (*function) NewTestWorker(handlers []Handler) (func(context.Context, *wire.Link, *Client) error, error) {
+// it with a type assertion on a Handler, so that it is not part of the API. A stall ends the client's waits.
+func (*function) NewTestWorker(handlers []Handler, client *Client) (func(context.Context, *wire.Link) error, error) {
 	functions, err := newApp(handlers)
-	return func(ctx context.Context, link *wire.Link, client *Client) error {
+	stalls, onStall := context.WithCancelCause(context.Background())
+	client.stalls = stalls
+	return func(ctx context.Context, link *wire.Link) error {
 		r := newRunner(ctx, functions, link, client)
-		r.hello.Checked = true
+		r.hello.Checked, r.onStall = true, onStall
 		defer r.durables.evictAll()
 		return r.serve()
 	}, err

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -51,6 +52,9 @@ func (f *function) check() error {
 		if err := o.check(f.place); err != nil {
 			return err
 		}
+	}
+	if err := cmp.Or(checkExported("the input", f.in), checkExported("the result", f.out)); err != nil {
+		return err
 	}
 	switch {
 	case slices.Contains(strings.Split(f.name, "."), "") || strings.ContainsAny(f.name, "@?*/ "):

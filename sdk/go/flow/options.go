@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // An Option configures a handler, a call, a step or a wait. Each option's documentation says where it
@@ -116,7 +117,7 @@ func (c *callOptions) set(o Option) (valid bool) {
 	switch o.name {
 	case "key":
 		c.key = o.value.(string)
-		return c.key != ""
+		return c.key != "" && utf8.ValidString(c.key)
 	case "tag":
 		tag := o.value.([2]string)
 		c.Tags = append(c.Tags, tag[0]+"="+tag[1])

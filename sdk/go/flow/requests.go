@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"path"
+	"reflect"
 	"strings"
 	"unicode"
 
@@ -22,6 +23,9 @@ const maxStepName = 256 // bytes
 //
 // A step is identified by its name and its input, so pass what varies as the input instead of capturing
 // it. Changes that f makes to captured variables are lost in a replay.
+//
+// The input and the result pass through JSON, so capture a database or a client instead. An error
+// arrives as a [*RemoteError], which matches only an [ErrorType], and not a value such as [io.EOF].
 func Step[In, Out any](d *Durable, name string, f func(context.Context, In) (Out, error), in In, options ...Option) Future[Out] {
 	var text raw
 	step := d.add(func(blobs blobStore) (r *request, err error) {
@@ -31,6 +35,9 @@ func Step[In, Out any](d *Durable, name string, f func(context.Context, In) (Out
 		}
 		if r.callOptions, err = readOptions(onStep, options); err != nil {
 			return nil, rejectf(ErrBadResult, "step %s: %v", name, err)
+		}
+		if err := checkExported("the result of step "+name, reflect.TypeFor[Out]()); err != nil {
+			return nil, err
 		}
 		text, err = encode(blobs, "the input of step "+name, &in, maxValue)
 		r.input = text

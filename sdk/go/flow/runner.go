@@ -17,11 +17,12 @@ import (
 // A runner runs the calls of one worker. Usually it runs one at a time, on the goroutine that reads
 // the frames. If hello.Together is set, each call has a goroutine.
 type runner struct {
-	ctx    context.Context // ends when the node stops the worker
-	app    app
-	link   *wire.Link
-	client *Client
-	hello  wire.Hello
+	ctx     context.Context // ends when the node stops the worker
+	app     app
+	link    *wire.Link
+	client  *Client
+	hello   wire.Hello
+	onStall func(error) // may be nil
 
 	queued   []wire.Frame // calls that arrived while an attempt waited for the node
 	durables durableCache
@@ -147,6 +148,9 @@ func (r *runner) run(a *attempt) {
 		}
 		if a.ctx.Err() != nil { // the result of an interrupted function may be incomplete
 			response = wire.Response{Outcome: wire.Interrupted, Types: "Interrupted", Message: response.Message}
+		}
+		if response.Outcome == wire.Stalled && r.onStall != nil {
+			r.onStall(fmt.Errorf("flowtest: a call of %s has stalled: %s", a.call.Function, response.Message))
 		}
 		a.finish(r.ahead.finish(a, response))
 		r.sole.Store(nil)

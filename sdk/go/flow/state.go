@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"reflect"
 	"strings"
+
+	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
 // A state is an actor's state during one method.
@@ -18,7 +20,7 @@ type state struct {
 // loadState decodes a state. Unless exact is set, another spelling of the same value counts as a change.
 func loadState(blobs blobStore, t reflect.Type, stored raw, exact bool) (s state, err error) {
 	s = state{value: reflect.New(t).Interface(), stored: stored}
-	if stored != nil && !exact && !bytes.Contains(stored, []byte(blobTag)) {
+	if stored != nil && !exact && !bytes.Contains(stored, []byte(blobTag)) && !schema.HasUnmarshaler(t) {
 		d := newDecoder(stored)
 		if d.DisallowUnknownFields(); d.Decode(s.value) == nil {
 			return s, nil
@@ -50,12 +52,37 @@ func (s state) changed(blobs blobStore) (raw, error) {
 		return nil, err
 	}
 	if s.stored != nil && s.loaded != nil {
-		text = merge(s.stored, s.loaded, text)
+		text = keepUndeclared(reflect.TypeOf(s.value).Elem(), s.stored, s.loaded, text)
 	}
 	if text, err = storeBlobs(blobs, text); err == nil && len(text) > maxStored {
 		err = rejectf(ErrBadResult, "the actor's state is too large: %d bytes of JSON (limit %d); move its largest collection to a flow.StoredMap", len(text), maxStored)
 	}
 	return text, err
+}
+
+// keepUndeclared is merge for a value of the type t. It returns after instead if the kept members would
+// override the change, as they do if an UnmarshalJSON method converts an old member to a new one.
+func keepUndeclared(t reflect.Type, stored, before, after raw) raw {
+	merged := merge(stored, before, after)
+	if !bytes.Equal(merged, after) && schema.HasUnmarshaler(t) && !bytes.Equal(reencode(t, merged), reencode(t, after)) {
+		return after
+	}
+	return merged
+}
+
+// reencode returns the JSON of what text decodes to, with empty blobs. It returns nil after an error.
+func reencode(t reflect.Type, text raw) raw {
+	text, _ = rewriteHandles(text, func(h *handle) error {
+		*h = handle{Type: bytesType}
+		h.setData(nil)
+		return nil
+	})
+	v := reflect.New(t).Interface()
+	if unmarshal(text, v) != nil {
+		return nil
+	}
+	text, _ = marshal(v)
+	return text
 }
 
 // merge applies the change from before to after to a stored value, whose decoded form was before. The

@@ -223,7 +223,7 @@ func (tx *Tx) writeMaps() error {
 				if bytes.Equal(text, e.loaded) {
 					continue
 				}
-				write = append(write, merge(e.stored, e.loaded, text))
+				write = append(write, keepUndeclared(reflect.TypeOf(e.value).Elem(), e.stored, e.loaded, text))
 			}
 			if c.Maps == nil {
 				c.Maps = map[string][][]raw{}

@@ -4,6 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"reflect"
+	"unicode/utf8"
+
+	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
 // The limits of a node, in bytes of JSON.
@@ -59,9 +63,23 @@ func newDecoder(text []byte) *json.Decoder {
 
 func unmarshal(text []byte, v any) error { return newDecoder(text).Decode(v) }
 
+// checkExported refuses a type whose whole value JSON would silently drop. t may be nil.
+func checkExported(what string, t reflect.Type) error {
+	if t == nil {
+		return nil
+	}
+	if name := schema.Opaque(t); name != "" {
+		return rejectf(ErrBadResult, "%s would be lost, because its struct has only unexported fields, such as %s", what, name)
+	}
+	return nil
+}
+
 // encode returns a value's JSON, after it has stored the value's large blobs. what names the value in
 // errors.
 func encode(blobs blobStore, what string, v any, limit int) (raw, error) {
+	if err := checkExported(what, reflect.TypeOf(v)); err != nil {
+		return nil, err
+	}
 	text, err := marshal(v)
 	if err != nil {
 		return nil, rejectf(ErrBadResult, "cannot encode %s: %v", what, err)
@@ -112,6 +130,9 @@ func newTarget[In any](socket string, actorID *string, in In) target {
 // arguments returns the positional arguments, followed by an object with the named ones.
 func (t target) arguments(blobs blobStore) (list []raw, err error) {
 	if t.actorID != nil {
+		if !utf8.ValidString(*t.actorID) { // JSON would give different IDs the same text
+			return nil, rejectf(ErrBadResult, "an actor's ID must be valid UTF-8, not %q", *t.actorID)
+		}
 		list = append(list, mustMarshal(t.actorID))
 	}
 	if t.isNone {

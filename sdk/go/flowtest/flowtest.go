@@ -8,7 +8,7 @@
 // The handlers run in the test's own process, so fakes can be closures, and the race detector and
 // coverage include them. They run concurrently with the test and with each other, so guard what they
 // share. A durable function is replayed from its start whenever it resumes, which reveals
-// nondeterministic code.
+// nondeterministic code. Once any call has stalled, every wait of the node's client returns the reason.
 //
 // The package needs the program flow-node of the same release, in PATH or in the directory that the
 // variable FLOW_BIN names.
@@ -48,7 +48,7 @@ type Node struct {
 	t testing.TB
 }
 
-type worker = func(context.Context, *wire.Link, *flow.Client) error
+type worker = func(context.Context, *wire.Link) error
 
 // Start starts a node in a temporary directory, and deploys the handlers as the processor "test". It
 // stops the node when the test ends, and ends the test if anything fails. Up to four calls run
@@ -80,12 +80,6 @@ func (n *Node) start(handlers []flow.Handler) error {
 	if len(handlers) == 0 {
 		return errors.New("there are no handlers")
 	}
-	work, err := handlers[0].(interface {
-		NewTestWorker([]flow.Handler) (worker, error)
-	}).NewTestWorker(handlers)
-	if err != nil {
-		return err
-	}
 	dir, err := os.MkdirTemp("", "flowtest") // t.TempDir can be too long for a socket's path
 	if err != nil {
 		return err
@@ -107,7 +101,13 @@ func (n *Node) start(handlers []flow.Handler) error {
 	if n.Client, err = flow.NewClient(flow.Config{Addresses: []string{n.Address}, Token: "unused", Transport: transport}); err != nil {
 		return err
 	}
-	relays.serve(work, n.Client)
+	work, err := handlers[0].(interface {
+		NewTestWorker([]flow.Handler, *flow.Client) (worker, error)
+	}).NewTestWorker(handlers, n.Client)
+	if err != nil {
+		return err
+	}
+	relays.serve(work)
 	return n.deploy()
 }
 

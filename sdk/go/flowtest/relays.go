@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/sdk/go/flow"
 	"github.com/elasticcode/flow/sdk/go/internal/wire"
 )
 
@@ -26,7 +25,7 @@ func (r *relays) start(f func()) {
 	}()
 }
 
-func (r *relays) serve(work worker, client *flow.Client) {
+func (r *relays) serve(work worker) {
 	r.start(func() {
 		for {
 			relay, err := r.listener.AcceptUnix()
@@ -35,7 +34,7 @@ func (r *relays) serve(work worker, client *flow.Client) {
 			}
 			r.start(func() {
 				defer relay.Close()
-				if err := r.run(relay, work, client); err != nil {
+				if err := r.run(relay, work); err != nil {
 					fmt.Fprintln(relay, err) // the node reports it as the worker's last output
 				}
 			})
@@ -43,7 +42,7 @@ func (r *relays) serve(work worker, client *flow.Client) {
 	})
 }
 
-func (r *relays) run(relay *net.UnixConn, work worker, client *flow.Client) error {
+func (r *relays) run(relay *net.UnixConn, work worker) error {
 	link, err := wire.Receive(relay)
 	if err != nil {
 		return err
@@ -55,7 +54,7 @@ func (r *relays) run(relay *net.UnixConn, work worker, client *flow.Client) erro
 		_, _ = io.Copy(io.Discard, relay) // the end of the connection stands for SIGKILL
 		link.Close()
 	})
-	return work(ctx, link, client)
+	return work(ctx, link)
 }
 
 // close reports whether all workers have exited in time. The node must have stopped.

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -95,6 +96,52 @@ func unexported(t reflect.Type, seen map[reflect.Type]bool) string {
 		}
 	}
 	return ""
+}
+
+// Opaque returns a field of a struct that has only unexported ones, so that its JSON is always {}. t
+// is the struct, or a pointer or collection of it. For any other type, it returns "".
+func Opaque(t reflect.Type) string {
+	for depth := 0; depth < maxDepth && hasElem(t); depth++ {
+		if t.Name() != "" && isCustom(t) {
+			return ""
+		}
+		t = t.Elem()
+	}
+	if t.Kind() != reflect.Struct || t.NumField() == 0 || t.Field(0).IsExported() && !t.Field(0).Anonymous || len(Fields(t)) > 0 {
+		return ""
+	}
+	if implements[interface{ ProtoMessage() }](t) { // an empty protobuf message has only internal fields
+		return ""
+	}
+	return Unexported(t)
+}
+
+func hasElem(t reflect.Type) bool { return isNullable(t) || t.Kind() == reflect.Array }
+
+// unmarshalers caches HasUnmarshaler.
+var unmarshalers sync.Map
+
+// HasUnmarshaler reports whether a type other than time.Time has an UnmarshalJSON method at any depth.
+func HasUnmarshaler(t reflect.Type) bool {
+	has, ok := unmarshalers.Load(t)
+	if !ok {
+		has = hasUnmarshaler(t, map[reflect.Type]bool{reflect.TypeFor[time.Time](): true})
+		unmarshalers.Store(t, has)
+	}
+	return has.(bool)
+}
+
+func hasUnmarshaler(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if seen[t] {
+		return false
+	}
+	seen[t] = true
+	if implements[json.Unmarshaler](t) || hasElem(t) && hasUnmarshaler(t.Elem(), seen) {
+		return true
+	}
+	return t.Kind() == reflect.Struct && slices.ContainsFunc(reflect.VisibleFields(t), func(f reflect.StructField) bool {
+		return f.IsExported() && !isIgnored(f) && hasUnmarshaler(f.Type, seen)
+	})
 }
 
 // UndeclaredInLists returns the members inside the lists of a decoded JSON value that t does not declare.
