@@ -399,6 +399,9 @@ func (a *agent) ended(c actor.Context, who *actor.PID) {
 	if !ok {
 		return
 	}
+	if j := a.slots[key].job; j != nil && a.cpus.allLent(j.processor) {
+		c.Send(c.Self(), &crowded{j.processor}) // this was the last slot that could run the awaited calls
+	}
 	delete(a.names, who.Id)
 	delete(a.slots, key)
 	a.pinned.evict(func(w *pinnedWorker) bool { return !a.serves(w.code.key.processor) })

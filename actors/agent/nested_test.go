@@ -41,3 +41,32 @@ func TestNestedCallsToOwnModuleComplete(t *testing.T) {
 		}
 	})
 }
+
+// A call starts to wait while another slot is free, and that slot is then removed.
+func TestANestedCallRunsAfterTheLastFreeSlotIsRemoved(t *testing.T) {
+	real := newRealPartition([]proto.Message{
+		&messages.ConfigureProcessor{Processor: "p", Name: "p", Commit: "c1", Status: "running", Concurrency: 2},
+		&messages.ConfigureSocket{Socket: "nested", Name: "nested", Processor: "p", Function: "wait for another"},
+		&messages.ConfigureSocket{Socket: "last", Name: "last", Processor: "p", Function: "1ms"},
+	}...)
+	inWorldOf(t, real, 1, 1, func(t *testing.T, w *world) {
+		p := w.processor("c1")
+		p.Id, p.Name, p.GetProcessor().Concurrency, p.GetProcessor().Proven = "p", "p", 2, true
+		placeAndSend := func(d *messages.Object, socket string) {
+			d.GetDeployment().Processor = "p"
+			w.agents[lead1].Assign(Assignments{Lends: true, Assignments: []Assignment{{Processor: p, Deployment: d}}, Standby: []*messages.Object{p}})
+			time.Sleep(time.Second)
+			real.mu.Lock()
+			real.apply(&messages.Enqueue{Id: messages.NewCallID(socket, 1, 0).Bytes(), Socket: socket})
+			real.mu.Unlock()
+			time.Sleep(time.Second)
+		}
+		placeAndSend(w.deployment(lead1, 2), "nested")
+		placeAndSend(w.deployment(lead1, 1), "last")
+		real.mu.Lock()
+		defer real.mu.Unlock()
+		if len(real.ends) != 2 {
+			t.Errorf("%d of 2 calls have ended", len(real.ends))
+		}
+	})
+}

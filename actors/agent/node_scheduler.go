@@ -81,6 +81,14 @@ func (n *nodeScheduler) lend(c *claim) (all bool) {
 	return n.scheduler.lent(c.share.processor) == c.share.claims
 }
 
+// allLent reports whether a processor has slots, and all of them have lent their CPUs.
+func (n *nodeScheduler) allLent(processor string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	share := n.scheduler.shares[processor]
+	return share != nil && n.scheduler.lent(processor) == share.claims
+}
+
 func (n *nodeScheduler) lent(processor string) int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
