@@ -125,9 +125,9 @@ func (d *Durable) Shield(f func()) {
 	f()
 }
 
-// ShouldContinue reports whether the journal is nearly full, so that the function should return
+// ShouldContinueAsNew reports whether the journal is nearly full, so that the function should return
 // [Socket.ContinueAsNew].
-func (d *Durable) ShouldContinue() bool {
+func (d *Durable) ShouldContinueAsNew() bool {
 	d.enter()
 	return d.turn.ShouldContinue
 }

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
 
     from ._calls._schedules import Schedules
     from ._calls._static_types import E, Rest, T, TakesElement, TakesInput, TakesSeveral
+    from ._values._files import Blob
 
     P = ParamSpec("P")
 else:  # only type checkers need it, and Python 3.9 has none
@@ -384,6 +385,13 @@ class Socket(Sockets, Generic[P, R]):
     def step(self: TakesInput[Rest, T], *a: Rest.args, **k: Rest.kwargs) -> Tree[T]: ...
     @overload
     def step(self, *a: P.args, **k: P.kwargs) -> Tree[R]: ...
+    # An uploaded value arrives as the parameter's type. A ParamSpec cannot express that for every position.
+    @overload
+    def step(self, uploaded: Blob, /, *a: Any, **k: Any) -> Tree[R]: ...
+    @overload
+    def step(self, first: Any, uploaded: Blob, /, *a: Any, **k: Any) -> Tree[R]: ...
+    @overload
+    def step(self, **k: Blob) -> Tree[R]: ...
     def step(self, *a: Any, **k: Any) -> Tree[Any]:
         """Returns a workflow step that calls the function with the step's input, followed by these arguments."""
         self._refuse_as_part()
@@ -421,7 +429,7 @@ class Socket(Sockets, Generic[P, R]):
         return Tree({**tree.document, "input": False})
 
     @overload
-    def map(self, over: None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]: ...
+    def map(self, over: Iterable[Blob] | None = None, *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[R]]: ...
     @overload
     def map(self: TakesElement[E, T], over: Iterable[E], *, concurrency: int | None = None, errors: str | None = None) -> Tree[list[T]]: ...
     @overload

@@ -9,7 +9,7 @@ from typing import Any, Optional
 
 from typing_extensions import assert_type
 
-from elasticcode import Actor, Event, Result, Retry, Socket, Tree, actor, durable, event, expr, parallel, pipeline, sleep, step, task
+from elasticcode import Actor, Event, Result, Retry, Socket, Tree, actor, durable, event, expr, parallel, pipeline, sleep, step, task, upload
 
 DAY = timedelta(days=1)
 
@@ -100,6 +100,9 @@ def workflows() -> None:
     Socket("a.b").step(1, any=2).map([1])
     Socket("a.b").map([1])
     Actor("a.B", 1).add.map([1])
+    price.step(upload(b"a"))
+    price.step(sku=upload(b"a"))
+    price.map([upload(b"a")])
     price.map([1])  # wrong
     total.map([1])  # wrong
     Socket(added).map(["a"])  # wrong
