@@ -3,6 +3,7 @@
 # "old" has the release's clients, and "new" has this build's.
 set -euo pipefail
 root=$PWD release=$PWD/bin/env/release trees=$PWD/bin/released-trees
+objects=$(realpath "$(git rev-parse --git-path objects)")
 programs=(README.md docs examples sdk/python/tests sdk/typescript/tests sim/chaos/testdata)
 
 rm -rf "$trees"
@@ -15,6 +16,9 @@ cp bin/flowcli "$trees/new/bin"
 
 for tree in "$trees"/{old,new}; do
   cd "$tree"
+  # The conformance tests read an earlier release with git archive.
+  git init -q
+  echo "$objects" >.git/objects/info/alternates
   ln "$root/bin/node" bin/
   ln -s "$release/bin/chaos.test" "$root/bin/env" bin/
   # The release's tests look for their packages here.
