@@ -45,9 +45,9 @@ var (
 		ForwardIngested Ingest RemoveSource
 		RerunCall ReviewManifest SendCall SetFeatureLevel SetState SetTargets StartWorkflow Steer Throttle Tick Update`)
 
-	allowedQueries = strings.Fields("chunks journal pins")
+	allowedQueries = strings.Fields("chunks journal map pins")
 	deniedQueries  = strings.Fields(`call canary list stats gates schedules named_schedules dead explain logs redrive find sinks sources pressure waiting standings workflow
-		calls key resolve mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins`)
+		calls key resolve mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins notifications`)
 )
 
 const tokenText = "a-token-for-the-gpu-pool-of-this-test"
