@@ -24,6 +24,7 @@ var formats = []pebble.FormatMajorVersion{
 	pebble.FormatValueSeparation, // 8
 	pebble.FormatValueSeparation, // 9
 	pebble.FormatValueSeparation, // 10
+	pebble.FormatValueSeparation, // 11
 }
 
 // formatOf returns the format for a feature level. Levels past the table use its last format.
