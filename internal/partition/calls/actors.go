@@ -51,7 +51,13 @@ func saveState(ctx *apply.Context, id keyed.ID, state actor.State, writes ...*me
 		class.Save(ctx.Tx)
 	}
 	exchangeStateBlobs(ctx, id, state.JSON)
-	writeMaps(ctx, id, writes)
+	if len(writes) > 0 && !class.HasMaps && hasStoredMaps(ctx) {
+		class.HasMaps = true
+		class.Save(ctx.Tx)
+	}
+	if class.HasMaps {
+		writeMaps(ctx, id, writes)
+	}
 	state.Save(ctx.Tx, id)
 }
 

@@ -124,7 +124,10 @@ func addMaps(view kv.View, level uint32, start *messages.Start, rec *call.Record
 	if !rec.Kind.Method() || level < messages.LevelStoredMaps {
 		return nil
 	}
-	h := storedmap.Load(view, keyed.Of(rec.Call))
+	var h *storedmap.Head
+	if class, ok := actor.LoadClass(view, rec.Scope); !ok || class.HasMaps {
+		h = storedmap.Load(view, keyed.Of(rec.Call))
+	}
 	start.CommitsMaps, start.Maps = true, h.Info()
 	return h
 }

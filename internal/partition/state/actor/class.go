@@ -39,6 +39,7 @@ type Class struct {
 	Actors uint64 // those that have state
 
 	LoadTime int64 // milliseconds that the constructor last took; 0 unless that exceeds messages.SlowLoad
+	HasMaps  bool  // an actor has written a stored map; otherwise no call needs to look for one
 }
 
 func nameKey(processor, class string) []byte {
@@ -69,6 +70,7 @@ func LoadClass(view kv.View, scope uint32) (*Class, bool) {
 	if r.More() {
 		c.LoadTime = r.Int()
 	}
+	c.HasMaps = r.More() && r.Uint() == 1
 	return c, true
 }
 
@@ -90,8 +92,11 @@ func NewClass(tx kv.Tx, processor, name string, scope uint32) *Class {
 // Save writes the class.
 func (c *Class) Save(tx kv.Tx) {
 	b := binary.AppendUvarint(binary.AppendVarint(nil, c.Expire), c.Actors)
-	if c.LoadTime > 0 {
+	if c.LoadTime > 0 || c.HasMaps {
 		b = binary.AppendVarint(b, c.LoadTime)
+	}
+	if c.HasMaps {
+		b = append(b, 1)
 	}
 	tx.Set(scoped(classes, c.Scope), b)
 }
