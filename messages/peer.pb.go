@@ -3208,10 +3208,13 @@ func (x *AwaitResponse) GetCall() *Call {
 // AwaitSomeRequest waits at a partition's leader until some of a batch's calls
 // have ended.
 type AwaitSomeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	First         []byte                 `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
-	Count         uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
-	Known         []byte                 `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"` // as in ResultsRequest
+	state protoimpl.MessageState `protogen:"open.v1"`
+	First []byte                 `protobuf:"bytes,1,opt,name=first,proto3" json:"first,omitempty"`
+	Count uint32                 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	Known []byte                 `protobuf:"bytes,3,opt,name=known,proto3" json:"known,omitempty"` // as in ResultsRequest
+	// Distinct calls of one partition to wait for, instead of a batch. `first` is then one of them, and
+	// `count` is 0, which a node that does not know this field rejects.
+	Ids           [][]byte `protobuf:"bytes,4,rep,name=ids,proto3" json:"ids,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3263,6 +3266,13 @@ func (x *AwaitSomeRequest) GetCount() uint32 {
 func (x *AwaitSomeRequest) GetKnown() []byte {
 	if x != nil {
 		return x.Known
+	}
+	return nil
+}
+
+func (x *AwaitSomeRequest) GetIds() [][]byte {
+	if x != nil {
+		return x.Ids
 	}
 	return nil
 }
@@ -7543,11 +7553,12 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\fR\x04call\"2\n" +
 	"\rAwaitResponse\x12!\n" +
-	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\"T\n" +
+	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\"f\n" +
 	"\x10AwaitSomeRequest\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\fR\x05first\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
-	"\x05known\x18\x03 \x01(\fR\x05known\"8\n" +
+	"\x05known\x18\x03 \x01(\fR\x05known\x12\x10\n" +
+	"\x03ids\x18\x04 \x03(\fR\x03ids\"8\n" +
 	"\x11AwaitSomeResponse\x12#\n" +
 	"\x05calls\x18\x01 \x03(\v2\r.flow.v1.CallR\x05calls\"\xae\x01\n" +
 	"\rActorEnvelope\x12\x16\n" +
