@@ -38,6 +38,8 @@ type fakePartition struct {
 	echo     bool
 	bulk     int  // bytes of a second argument
 	quiet    bool // keeps no log
+
+	beforeReply func(proto.Message) // runs after a command is applied; may be nil
 }
 
 type fakeCall struct {
@@ -76,6 +78,9 @@ func (f *fakePartition) Propose(ctx context.Context, group messages.GroupID, m p
 	}
 	if latency > 0 && !actors.Sleep(ctx, latency) {
 		return nil, nil, ctx.Err()
+	}
+	if f.beforeReply != nil {
+		defer f.beforeReply(m)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
