@@ -3857,7 +3857,10 @@ type GetRecordingRequest struct {
 	// The call's ID.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	// The first turn to return. Turns are numbered from 1. If negative, no turns are returned.
-	FromTurn      int32 `protobuf:"varint,2,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"`
+	FromTurn int32 `protobuf:"varint,2,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"`
+	// Whether the response has the call's exact `version`. Otherwise it has at most 2, because earlier
+	// clients refuse later versions. Most calls replay in the same way with those rules.
+	ExactVersion  bool `protobuf:"varint,3,opt,name=exact_version,json=exactVersion,proto3" json:"exact_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3904,6 +3907,13 @@ func (x *GetRecordingRequest) GetFromTurn() int32 {
 		return x.FromTurn
 	}
 	return 0
+}
+
+func (x *GetRecordingRequest) GetExactVersion() bool {
+	if x != nil {
+		return x.ExactVersion
+	}
+	return false
 }
 
 // A Recording contains what a worker received to run a call, and the call's outcome.
@@ -17593,10 +17603,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rupgrade_error\x18\x10 \x01(\tR\fupgradeError\x12\x19\n" +
 	"\brerun_of\x18\x11 \x01(\tR\arerunOf\x12\x14\n" +
 	"\x05again\x18\x12 \x01(\tR\x05again\x12*\n" +
-	"\x06unread\x18\x13 \x03(\v2\x12.flow.v1.TurnInputR\x06unread\"B\n" +
+	"\x06unread\x18\x13 \x03(\v2\x12.flow.v1.TurnInputR\x06unread\"g\n" +
 	"\x13GetRecordingRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
-	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\"\xe7\x03\n" +
+	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\x12#\n" +
+	"\rexact_version\x18\x03 \x01(\bR\fexactVersion\"\xe7\x03\n" +
 	"\tRecording\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x1c\n" +
 	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x1a\n" +

@@ -47,7 +47,7 @@ func requestOf(step *messages.Recording) (turn, request uint32) {
 }
 
 func fetchPages(ctx context.Context, net *client.Client, id string) (*messages.Recording, error) {
-	r, err := client.Ask(ctx, net, messagesconnect.RecordingsClient.Get, &messages.GetRecordingRequest{Id: id})
+	r, err := client.Ask(ctx, net, messagesconnect.RecordingsClient.Get, &messages.GetRecordingRequest{Id: id, ExactVersion: true})
 	for err == nil && r.NextTurn != 0 {
 		var page *messages.Recording
 		if page, err = client.Ask(ctx, net, messagesconnect.RecordingsClient.Get, &messages.GetRecordingRequest{Id: id, FromTurn: int32(r.NextTurn)}); err != nil {

@@ -26,6 +26,9 @@ type Recordings struct {
 // Recordings returns the service that reads recordings.
 func (s *Service) Recordings(guard *guard.Guard) *Recordings { return &Recordings{s, guard} }
 
+// commonVersion is the latest version of the replay rules that all clients accept.
+const commonVersion = 2
+
 // Get returns a call's recording, with a page of its turns.
 func (r *Recordings) Get(ctx context.Context, request *connect.Request[messages.GetRecordingRequest]) (*connect.Response[messages.Recording], error) {
 	const op = "read the recording of"
@@ -44,6 +47,9 @@ func (r *Recordings) Get(ctx context.Context, request *connect.Request[messages.
 	}
 	if err == nil {
 		err = r.addCode(ctx, op, response.Recording)
+	}
+	if err == nil && !m.ExactVersion {
+		response.Recording.Version = min(response.Recording.Version, commonVersion)
 	}
 	return rpc.Respond(response.GetRecording(), rpc.Annotate(ctx, err, op, subject))
 }

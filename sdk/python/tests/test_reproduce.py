@@ -7,12 +7,14 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
 from deployment import BIN, ROOT, Deployment
 
 from elasticcode import Actor, Socket, pipeline
+from elasticcode._transport import _client
 
 ORDERS = """\
 import os
@@ -242,6 +244,12 @@ class Python(Recorded):
     def test_a_workflow_reproduces_its_failed_step(self):
         output = self.flow("reproduce", self.calls["workflow"], status=1)
         self.assertRegex(output, "of orders.tax on commit .*\nthe outcome matches")
+
+    def test_only_earlier_clients_get_earlier_replay_rules(self):
+        self.assertEqual(_client.current().ask("Recordings/Get", {"id": self.calls["durable"]})["version"], 2)
+        with tempfile.TemporaryDirectory() as folder:
+            self.flow("reproduce", self.calls["durable"], "--save", f"{folder}/test_rules.py")
+            self.assertEqual(json.loads(Path(folder, "test_rules.json").read_text())["context"]["turn"]["version"], 3)
 
     def test_results_are_compared(self):
         for kind in ("finished", "render"):

@@ -2372,6 +2372,7 @@ export interface UpgradeRequest {
 export interface GetRecordingRequest {
   id?: string;
   fromTurn?: number;
+  exactVersion?: boolean;
 }
 
 export interface Recording {
