@@ -420,6 +420,17 @@ func (f *fakePartition) Missing(op string, id messages.CallID) error {
 	return messages.Errorf(messages.NotFound, op, id.String(), "there is no such call")
 }
 
+func (f *fakePartition) EndedAmong(ids []messages.CallID) (ended []*messages.Call, stored bool) {
+	for _, id := range ids {
+		some, stored := f.Ended(id, 1, nil)
+		if !stored {
+			return nil, false
+		}
+		ended = append(ended, some...)
+	}
+	return ended, true
+}
+
 func (f *fakePartition) Ended(first messages.CallID, count int, known messages.Known) (ended []*messages.Call, there bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -154,6 +154,10 @@ func (r *realPartition) Ended(first messages.CallID, count int, known messages.K
 	return partition.Results(r.view(), first, count, known)
 }
 
+func (r *realPartition) EndedAmong(ids []messages.CallID) ([]*messages.Call, bool) {
+	return partition.EndedAmong(r.view(), ids)
+}
+
 // socketFor gives a socket whose function is its id.
 func socketFor(function string) *messages.ConfigureSocket {
 	return &messages.ConfigureSocket{Socket: function, Name: function, Processor: "p", Function: function}

@@ -400,6 +400,35 @@ func TestWaitersEndWithTheirContextOrTheLead(t *testing.T) {
 	})
 }
 
+func TestResultsOfAListComeAsTheyEnd(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		quick, slow := w.partition.run("1ms", 1)[0].Bytes(), w.partition.run("30ms", 1)[0].Bytes()
+		expect := func(count int, failure error, ids ...[]byte) {
+			t.Helper()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			calls, err := w.leader.AwaitSome(ctx, &messages.AwaitSomeRequest{First: ids[0], Ids: ids})
+			if len(calls) != count || !errors.Is(err, failure) || waiting(w.leader) != 0 {
+				t.Errorf("got %d calls and %v, with %d waiters left; want %d and %v", len(calls), err, waiting(w.leader), count, failure)
+			}
+		}
+		expect(0, messages.Deadline, slow, quick)
+		expect(0, messages.NotFound, slow, messages.NewCallID("unknown", 1, 0).Bytes())
+		var wait sync.WaitGroup
+		wait.Go(func() { expect(0, messages.NotLeader, slow, quick) })
+		synctest.Wait()
+		w.leader.Following()
+		wait.Wait()
+		w.leader.Leading(2)
+		wait.Go(func() { expect(1, nil, slow, quick) })
+		synctest.Wait()
+		w.place("c1", on(1))
+		wait.Wait()
+		expect(1, nil, slow)
+		expect(2, nil, slow, quick)
+	})
+}
+
 func TestResultsOfABatchComeAsTheyEnd(t *testing.T) {
 	inWorld(t, 1, 1, func(t *testing.T, w *world) {
 		first := messages.NewCallID("batch", 1, 0)

@@ -42,6 +42,8 @@ type State interface {
 	Missing(op string, id messages.CallID) error      // why Lookup knows no such call
 	// Ended gives the calls of a batch that have ended and are not known.
 	Ended(first messages.CallID, count int, known messages.Known) (ended []*messages.Call, there bool)
+	// EndedAmong returns those of some distinct calls that have ended. It reports false if one is not stored.
+	EndedAmong(ids []messages.CallID) (ended []*messages.Call, stored bool)
 }
 
 // PartitionConfig is what a partition's actors work with.

@@ -85,6 +85,9 @@ func (g *gathering) begun() bool {
 // not know of, and gives those, up to messages.MaxSome bytes.
 func (p *Partition) AwaitSome(ctx context.Context, q *messages.AwaitSomeRequest) ([]*messages.Call, error) {
 	const op = "wait for calls of batch"
+	if len(q.Ids) > 0 {
+		return p.awaitList(ctx, q.Ids)
+	}
 	first, g := messages.CallIDFrom(q.First), newGathering(q)
 	if g.left == 0 {
 		return nil, messages.Errorf(messages.Invalid, op, first.String(), "all results of this batch have already been received")
@@ -95,7 +98,7 @@ func (p *Partition) AwaitSome(ctx context.Context, q *messages.AwaitSomeRequest)
 	}
 	defer p.waiters.forgetSome(g)
 	if found {
-		return p.waiters.gather(ctx, op, first, g)
+		return p.waiters.gather(ctx, op, first, g, gatherFor)
 	}
 	ended, there := p.config.State.Ended(first, int(q.Count), q.Known)
 	if !there {
@@ -114,7 +117,7 @@ func (p *Partition) AwaitSome(ctx context.Context, q *messages.AwaitSomeRequest)
 	case len(ended) > 0:
 		return ended, nil
 	}
-	return p.waiters.gather(ctx, op, first, g)
+	return p.waiters.gather(ctx, op, first, g, gatherFor)
 }
 
 // registerSome registers a gathering, and tells it of those that have ended lately.
@@ -153,14 +156,14 @@ func (w *waiters) forgetSome(g *gathering) {
 }
 
 // gather waits for the first end, and a little longer.
-func (w *waiters) gather(ctx context.Context, op string, first messages.CallID, g *gathering) ([]*messages.Call, error) {
+func (w *waiters) gather(ctx context.Context, op string, first messages.CallID, g *gathering, linger time.Duration) ([]*messages.Call, error) {
 	select {
 	case <-g.some:
 	case <-ctx.Done():
 		return nil, messages.Errorf(messages.Deadline, op, first.String(), "timed out waiting for the next call of the batch to complete").
 			WithHint("the calls are still running; request their results later")
 	}
-	enough := time.NewTimer(gatherFor)
+	enough := time.NewTimer(linger)
 	defer enough.Stop()
 	select {
 	case <-g.full:

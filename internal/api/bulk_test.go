@@ -209,6 +209,32 @@ func TestWaitReturnsWhatHasEnded(t *testing.T) {
 	}
 }
 
+func TestSingleCallsShareAWait(t *testing.T) {
+	s := apitest.Serve(t)
+	s.Quickstart(2)
+	var items []*messages.WaitItem
+	for i := range 20 {
+		items = append(items, &messages.WaitItem{Id: sendItems(s, runItem("sample.emit_one", fmt.Sprint("order-", i), fmt.Sprint(i)))[0].Id})
+		waitItems(s, 0, items[i])
+	}
+	slices.Reverse(items)
+	s.SlowWait = true // a separate wait would miss its call
+	results := waitItems(s, 0, items...)
+	if len(results) != len(items) {
+		t.Fatalf("got %d results for %d items", len(results), len(items))
+	}
+	for _, r := range results {
+		want := &messages.CallInfo{Id: items[r.Item].Id, State: "finished", Result: proto.String(fmt.Sprint(19 - r.Item))}
+		if len(r.Calls) != 1 || !proto.Equal(r.Calls[0], want) { // the JSON codec writes only these fields
+			t.Errorf("got %v, want %v", r, want)
+		}
+	}
+	s.SlowWait = false
+	if results := waitItems(s, 0, items[0], items[0], items[0]); len(results) == 0 || results[0].Calls[0].GetResult() != "19" {
+		t.Errorf("a repeated ID has the results %v", results)
+	}
+}
+
 func (s *guarded) exchange(method, token string, request, response proto.Message) string {
 	s.T.Helper()
 	text, _ := protojson.Marshal(request)
@@ -249,6 +275,11 @@ func TestSendAndWaitCheckPermissionsForEachItem(t *testing.T) {
 			if len(ended.Results) != 1 || (len(ended.Results[0].Calls) > 0) != allowed || (ended.Results[0].Error == nil) != allowed {
 				t.Errorf("%s waits for %v (allowed: %v): %s", name, item, allowed, body)
 			}
+		}
+		var mixed messages.WaitResponse
+		body := s.exchange("Tasks/Wait", token, &messages.WaitRequest{Items: []*messages.WaitItem{{Id: sent.Results[0].Id}, {Id: s.call}}}, &mixed)
+		if len(mixed.Results) == 0 || slices.ContainsFunc(mixed.Results, func(r *messages.WaitResult) bool { return (len(r.Calls) > 0) != (r.Item == 0) }) {
+			t.Errorf("%s waits for its own call and another user's: %s", name, body)
 		}
 	}
 }

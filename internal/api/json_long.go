@@ -36,6 +36,9 @@ var errNotPlain = errors.New("internal error: cannot decode a long JSON string")
 
 // unmarshalJSON is protojson.Unmarshal.
 func unmarshalJSON(text []byte, into proto.Message) error {
+	if readBulk(text, into) {
+		return nil
+	}
 	if len(text) >= longString {
 		if short, long, err := extractLong(text); err == nil && len(long) > 0 {
 			if err = protojson.Unmarshal(short, into); err == nil && restoreLong(into.ProtoReflect(), long) == len(long) {
@@ -167,6 +170,9 @@ func restoreLong(m protoreflect.Message, long []string) (found int) {
 
 // marshalJSON is protojson.Marshal.
 func marshalJSON(m proto.Message) ([]byte, error) {
+	if response, ok := m.(*messages.WaitResponse); ok {
+		return marshalWait(response)
+	}
 	if call, ok := m.(*messages.CallInfo); ok && len(call.GetResult()) < longString && len(call.GetLog()) < longString && len(call.GetOutput()) < longString {
 		return protojson.Marshal(m) // the common case, and much cheaper to detect than by visiting each field
 	}

@@ -347,6 +347,14 @@ func (s state) Ended(first messages.CallID, count int, known messages.Known) (en
 	return ended, there
 }
 
+func (s state) EndedAmong(ids []messages.CallID) (ended []*messages.Call, stored bool) {
+	ended = read(s, func(v kv.View) (calls []*messages.Call) {
+		calls, stored = partition.EndedAmong(v, ids)
+		return calls
+	})
+	return ended, stored
+}
+
 // watchFailure says when a replica has failed for good.
 func (n *Node) watchFailure(rep *replica) {
 	select {

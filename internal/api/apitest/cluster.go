@@ -99,6 +99,9 @@ func (w *world) Await(ctx context.Context, id messages.CallID) (*messages.Call, 
 }
 
 func (w *world) AwaitSome(ctx context.Context, q *messages.AwaitSomeRequest) ([]*messages.Call, error) {
+	if len(q.Ids) > 0 {
+		return w.endedAmong(q.Ids)
+	}
 	first := messages.CallIDFrom(q.First)
 	if len(q.Known) > 0 && int(q.Known[0]) == 1<<q.Count-1 {
 		return nil, messages.Errorf(messages.Invalid, "wait for", "batch "+first.String(), "all of its results are known")
@@ -115,6 +118,21 @@ func (w *world) AwaitSome(ctx context.Context, q *messages.AwaitSomeRequest) ([]
 	defer w.Mu.Unlock()
 	calls, _ := partition.Results(w.Groups[first.Partition()].state, first, int(q.Count), q.Known)
 	return calls, nil
+}
+
+// endedAmong serves a list of which some calls have ended. It rejects any other list, as a leader of an
+// older release does.
+func (w *world) endedAmong(list [][]byte) ([]*messages.Call, error) {
+	var ids []messages.CallID
+	for _, id := range list {
+		ids = append(ids, messages.CallIDFrom(id))
+	}
+	w.Mu.Lock()
+	defer w.Mu.Unlock()
+	if ended, _ := partition.EndedAmong(w.Groups[ids[0].Partition()].state, ids); len(ended) > 0 && !w.Leaderless {
+		return ended, nil
+	}
+	return nil, messages.Errorf(messages.Invalid, "wait for", "batch "+ids[0].String(), "all of its results are known")
 }
 
 func (w *world) ReadIndex(ctx context.Context, id messages.GroupID) (uint64, error) {

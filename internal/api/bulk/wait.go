@@ -59,10 +59,23 @@ func (s *Service) Wait(ctx context.Context, request *connect.Request[messages.Wa
 		}
 	}
 	var all sync.WaitGroup
-	for i := 1; i < len(items); i++ {
-		all.Go(func() { await(i) })
+	awaitEach := func(indexes []int) {
+		for _, i := range indexes {
+			all.Go(func() { await(i) })
+		}
 	}
-	await(0)
+	lists, others := listsOf(items, limit)
+	for _, l := range lists {
+		all.Go(func() {
+			if !s.awaitList(wait, l, items, c) && wait.Err() == nil {
+				awaitEach(l.indexes)
+			}
+		})
+	}
+	if len(others) > 0 {
+		awaitEach(others[1:])
+		await(others[0])
+	}
 	all.Wait()
 	if c.timer != nil {
 		c.timer.Stop()
@@ -142,13 +155,20 @@ func (s *Service) awaitOne(ctx context.Context, id messages.CallID) (*messages.C
 
 // outcome returns how a call ended, without the details that cost time to encode and decode.
 func outcome(call *messages.Call) *messages.CallInfo {
-	all := calls.Info(call)
-	info := &messages.CallInfo{Id: all.Id, State: all.State, Result: all.Result, ResultSize: all.ResultSize, IsWorkflow: all.IsWorkflow, Workflow: all.Workflow}
+	info := calls.Info(call)
+	failure, node, commit, attempts, path, events := info.Error, info.Node, info.Commit, info.Attempts, info.Path, info.Events
+	*info = messages.CallInfo{Id: info.Id, State: info.State, Result: info.Result, ResultSize: info.ResultSize, IsWorkflow: info.IsWorkflow, Workflow: info.Workflow}
 	if call.State != messages.CallState_FINISHED {
-		info.Error, info.Node, info.Commit, info.Attempts, info.Path = all.Error, all.Node, all.Commit, all.Attempts, all.Path
+		info.Error, info.Node, info.Commit, info.Attempts, info.Path = failure, node, commit, attempts, path
 	}
 	if call.State == messages.CallState_CANCELLED {
-		info.Events = all.Events // one of them has the reason
+		info.Events = events // one of them has the reason
 	}
 	return info
+}
+
+// HasOnlyResult reports whether a call in a response of Wait has finished, and has no fields except its
+// ID, state and result.
+func HasOnlyResult(info *messages.CallInfo) bool {
+	return info.State == "finished" && info.Result != nil && info.ResultSize == 0 && !info.IsWorkflow && info.Workflow == ""
 }
