@@ -9,7 +9,7 @@ import time
 import warnings
 from collections.abc import AsyncIterator, Generator, Iterator, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
 from . import _hints, _worker
 from ._background import _mux
@@ -129,12 +129,15 @@ class Result(CallHandle, Generic[R]):
 
         `timeout` is seconds, or a string such as `"10m"`. When it expires, `Timeout` is raised and the call continues.
         """
-        error = self.exception(timeout)
-        if error is not None:
-            raise error
-        call = self._call
-        assert call is not None
-        return cast(R, (self._declared or _encoding).decode(call.get("result", "null"), self._group.network))
+        call = self._call if self._is_settled() else None
+        if call is None or call["state"] != "finished" or self._failure is not None:
+            error = self.exception(timeout)
+            if error is not None:
+                raise error
+            call = self._call
+            assert call is not None
+        value: R = (self._declared or _encoding).decode(call.get("result", "null"), self._group.network)
+        return value
 
     result = get
 

@@ -261,6 +261,13 @@ class Socket(Sockets, Generic[P, R]):
             result._declared = self._declared
         return result
 
+    def _copy(self) -> Socket[P, R]:
+        if type(self) not in (Socket, MethodSocket):
+            return copy.copy(self)  # it takes as long as a whole submit(), but a subclass may rely on it
+        other = object.__new__(type(self))
+        other.__dict__ = self.__dict__.copy()
+        return other
+
     @_hints.advises(_hints.FOR_SOCKET_OPTIONS)
     def options(
         self,
@@ -295,14 +302,20 @@ class Socket(Sockets, Generic[P, R]):
         creates the call if the transaction commits. Pass a Django or psycopg connection, or a SQLAlchemy session or
         connection. `aenqueue()` takes the asynchronous ones.
         """
-        other = copy.copy(self)
+        other = self._copy()
         if transaction is not None:
             other._connection = transaction
         if enqueue_timeout is not None:
             other._enqueue_timeout = _time.timeout(enqueue_timeout)
-        other._policy = {**self._policy, **policy_of(retries, retry_delay, time_limit, timelimit, no_retry)}
-        given = {"key": None if key is None else str(key), "priority": priority, "tracking": tracking}
-        other._options = {**self._options, **{name: value for name, value in given.items() if value is not None}}
+        if not (retries is retry_delay is time_limit is timelimit is no_retry is None):
+            other._policy = {**self._policy, **policy_of(retries, retry_delay, time_limit, timelimit, no_retry)}
+        other._options = self._options.copy()
+        if key is not None:
+            other._options["key"] = str(key)
+        if priority is not None:
+            other._options["priority"] = priority
+        if tracking is not None:
+            other._options["tracking"] = tracking
         if tags is not None:
             added = _tag_list(tags)
             kept = [tag for tag in self._options.get("tags", ()) if tag.partition("=")[0] not in tags]

@@ -7,6 +7,7 @@ import sys
 import threading
 import unittest
 from pathlib import Path
+from typing import Any, Callable
 from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).parent))
@@ -14,7 +15,7 @@ sys.path.insert(0, str(Path(__file__).parent))
 from fake_node import WAIT, WithFakeNode, cut_short, disconnect, node_error, one_request, status  # noqa: E402
 
 from elasticcode import Denied, Gone, Socket, Timeout, Unreachable, flush  # noqa: E402
-from elasticcode._background import _mux, _prefetch, _waits  # noqa: E402
+from elasticcode._background import _group, _mux, _prefetch, _waits  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402
 
 f = Socket("f")
@@ -123,6 +124,65 @@ class Waiting(WithFakeNode):
         errors = queue.SimpleQueue()
         f.enqueue("dropped").add_done_callback(lambda result: errors.put(result.error))
         self.assertIsInstance(errors.get(timeout=WAIT), Gone)
+
+
+class Bursts(WithFakeNode):
+    def resume(self, count: int, then: Callable[[mock.Mock], object]) -> list[object]:
+        """Resumes coroutines together. Each calls `then` with a mock that counts this thread's wake-ups of the I/O thread."""
+        io, thread, self.wakes = _mux.current()._started(), threading.get_ident(), mock.Mock()
+        wake = io.wake
+
+        def counted() -> None:
+            if threading.get_ident() == thread:
+                self.wakes()
+            wake()
+
+        async def caller(future: asyncio.Future[Any]) -> object:
+            await future
+            return then(self.wakes)
+
+        async def main() -> list[object]:
+            futures = [_mux.current().future() for _ in range(count)]
+            callers = asyncio.gather(*map(caller, futures))
+            _group.notify(futures)
+            return await callers
+
+        with mock.patch.object(io, "wake", counted):
+            return asyncio.run(main())
+
+    def submit(self, wakes: mock.Mock) -> int:
+        f.options(key=_client.new_key()).submit(1)
+        return wakes.call_count
+
+    def test_coroutines_that_resume_together_wake_the_sender_once(self) -> None:
+        self.assertEqual((self.resume(3, self.submit), self.wakes.call_count), ([0, 0, 0], 1))
+
+    def test_a_lone_call_is_not_delayed(self) -> None:
+        self.assertEqual(self.resume(1, self.submit), [1])
+
+    def test_a_blocking_wait_ends_the_burst(self) -> None:
+        def block(wakes: mock.Mock) -> int:
+            self.submit(wakes)
+            _mux.current().block(_mux.Signal(), 0)
+            return wakes.call_count
+
+        self.assertEqual(self.resume(2, block), [1, 2])
+
+    def test_a_call_is_sent_while_a_coroutine_blocks_the_loop(self) -> None:
+        def block(wakes: mock.Mock) -> int:
+            before = len(self.node.calls)
+            self.submit(wakes)
+            self.node.until(lambda: len(self.node.calls) > before)
+            return len(self.node.calls)
+
+        self.assertEqual(self.resume(2, block), [1, 2])
+
+    def test_a_loop_that_stops_during_a_burst_delays_no_later_call(self) -> None:
+        loop = asyncio.new_event_loop()
+        self.addCleanup(_group.burst.close)
+        _group._resolve([loop.create_future(), loop.create_future()], None)
+        loop.close()
+        self.assertEqual(self.resume(1, self.submit), [1])
 
 
 class Prefetching(WithFakeNode):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import threading
 import weakref
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, Callable, Optional, Union
@@ -18,6 +19,10 @@ ENDS = ("finished", "failed", "cancelled", "expired")
 # A listener is notified once: with None when the awaited change has happened, or with the error that ended the wait.
 # A function runs on the I/O thread and must not block. A future is resolved on its own loop.
 Listener = Union[Callable[[Optional[FlowError]], object], "Future[FlowError | None]"]
+
+# Groups share these, so nothing may be added to them.
+EMPTY: dict[Any, Any] = {}
+NO_DATA: list[str] = []
 
 
 class Group:
@@ -53,14 +58,16 @@ class Group:
     following: weakref.ref[Group] | None = None  # the next group that its thread submitted
     mux: object = None  # the multiplexer that serves it; another one after a fork
 
+    # Most groups never need these. Creating them for every call with a key would double the work of the garbage collector.
+    data: list[str] = NO_DATA  # the arguments of each call, until the group is durable
+    parts: dict[int, Group] = EMPTY  # calls that have moved to a group of their own
+    on_accepted: dict[int, list[Listener]] = EMPTY
+    on_ended: dict[int, list[Listener]] = EMPTY
+
     def __init__(self, network: Network | None, first: str = "") -> None:
         self.network = network
         self.first = first  # id of the first call, once the group is durable
-        self.data: list[str] = []  # the arguments of each call, until then
-        self.parts: dict[int, Group] = {}  # calls that have moved to a group of their own
         self.outcomes: dict[int, Mapping[str, Any]] = {}
-        self.on_accepted: dict[int, list[Listener]] = {}
-        self.on_ended: dict[int, list[Listener]] = {}
 
     def locate(self, index: int) -> tuple[Group, int]:
         """Returns the group that holds a call now, and the call's index in it."""
@@ -78,9 +85,10 @@ class Group:
         part = Group(self.network, self.id(index))
         part.mux, part.sealed = self.mux, True
         if index in self.on_accepted:
-            part.on_accepted[0] = self.on_accepted.pop(index)
+            part.on_accepted = {0: self.on_accepted.pop(index)}
         if index in self.on_ended:
-            part.on_ended[0] = self.on_ended.pop(index)
+            part.on_ended = {0: self.on_ended.pop(index)}
+        self.parts = self.parts or {}
         self.parts[index] = part
         return part
 
@@ -109,7 +117,30 @@ def notify(listeners: Iterable[Listener], error: FlowError | None = None) -> Non
             loop.call_soon_threadsafe(_resolve, some, error)
 
 
+class Burst(threading.local):
+    """An iteration of this thread's event loop in which several coroutines resume with their results.
+
+    They usually submit their next calls. Waking the I/O thread for the first call would send it alone, and the others
+    would have to wait for its response.
+    """
+
+    loop: AbstractEventLoop | None = None  # set during a burst
+    wake: Callable[[], None] | None = None  # is called at the end
+
+    def close(self) -> None:
+        wake, self.wake, self.loop = self.wake, None, None
+        if wake is not None:
+            wake()
+
+
+burst = Burst()
+
+
 def _resolve(futures: list[Future[FlowError | None]], error: FlowError | None) -> None:
     for future in futures:
         if not future.done():
             future.set_result(error)
+    if len(futures) > 1:
+        loop = futures[0].get_loop()
+        loop.call_soon(burst.close)
+        burst.loop = loop

@@ -22,7 +22,7 @@ from .._transport._client import Network
 from ..errors import FlowError, Full, Refused
 from . import _outbox, _process
 from ._failures import Failures, log
-from ._group import Group, Listener, notify
+from ._group import Group, Listener, burst, notify
 from ._loop import Loop, start_thread
 from ._outbox import Lane, Outbox
 from ._prefetch import Prefetcher
@@ -59,6 +59,7 @@ class Mux:
         self._io_thread = 0
         self._joins = True  # the process joins its threads at exit
         self._keeping = False  # the keeper thread runs
+        self._submitted = False  # since the keeper's last check; it then stays, because starting a thread is slow
         self._pipelines = False  # submit() may queue a call without further checks
         self._callbacks: queue.SimpleQueue[Callable[[], object]] | None = None
         self._unfinished = 0  # callbacks that are queued or running
@@ -102,6 +103,7 @@ class Mux:
         """Waits for a signal, and reports whether it came in time."""
         if timeout in (None, float("inf")) and threading.get_ident() == self._io_thread:
             raise Refused("cannot wait for a result inside a finalizer (__del__), because that would deadlock the client; use enqueue() to send the call without waiting")
+        burst.close()
         if not self.threadless:
             return signal.lock.acquire(timeout=-1 if timeout is None else min(max(timeout, 0), threading.TIMEOUT_MAX))
         until = time.monotonic() + (float("inf") if timeout is None else timeout)
@@ -157,6 +159,7 @@ class Mux:
                     return None
                 if self.outbox.has_space(size) or threading.get_ident() == self._io_thread:
                     group, index = self.outbox.add(network, request, data, size, parent, owner)
+                    self._submitted = True
                     break
                 if asyncio._get_running_loop() is not None:
                     raise Full(
@@ -166,7 +169,10 @@ class Mux:
                 self.outbox.on_progress.append(signal)
             self._block_lending(signal, None)
         if not index:  # the I/O thread knows of an open batch already
-            self._started().wake()
+            if burst.loop is not None and burst.loop is asyncio._get_running_loop() and not force:
+                burst.wake = self._started().wake  # if a coroutine blocks the loop, the keeper wakes the I/O thread
+            else:
+                self._started().wake()
         return group, index
 
     def uploaded(self, group: Group, outcome: tuple[Mapping[str, Any], str | None] | FlowError) -> None:
@@ -197,7 +203,8 @@ class Mux:
             ending = not threading.main_thread().is_alive()
             with self.lock:
                 self._pipelines &= not ending
-                if not self.outbox.lanes and not self._unfinished and (ending or not self.failures.repeats):
+                busy, self._submitted = self._submitted or self.failures.repeats, False
+                if not self.outbox.lanes and not self._unfinished and (ending or not busy):
                     self._keeping = self._pipelines = False
                     break
             self._started().wake()  # in case KeyboardInterrupt ended a submit() before its wake-up
@@ -266,8 +273,12 @@ class Mux:
             group, index = group.locate(index)
             if group.error is not None or (index in group.outcomes if ended else group.first):
                 return False
-            wake = self.adopt(group)
-            (group.on_ended if ended else group.on_accepted).setdefault(index, []).append(listener)
+            wake = group.mux is not self and self.adopt(group)
+            if ended:
+                listeners = group.on_ended = group.on_ended or {}
+            else:
+                listeners = group.on_accepted = group.on_accepted or {}
+            listeners.setdefault(index, []).append(listener)
             if group.first and not group.waiting:
                 self.waits.add(group)
                 wake = True
@@ -293,8 +304,6 @@ class Mux:
 
         An inherited group that the parent had not sent is sent under the same key, which yields the same calls.
         """
-        if group.mux is self:
-            return False
         group.mux, group.waiting, group.on_accepted, group.on_ended = self, False, {}, {}
         group.network = group.network or _client.current()
         if not group.first:

@@ -8,6 +8,7 @@ import time
 import weakref
 from collections import deque
 from collections.abc import Mapping
+from contextlib import nullcontext
 from functools import partial
 from itertools import islice
 from typing import Any, Callable
@@ -17,7 +18,7 @@ from .._transport._client import Network, Request, Unsupported
 from .._transport._encoding import UPLOADS
 from ..errors import FlowError, Full, Refused, Unreachable
 from ._failures import Failures
-from ._group import Group, Listener, notify, take_all
+from ._group import EMPTY, NO_DATA, Group, Listener, notify, take_all
 from ._loop import Exchange, Loop, Outcome, as_flow_error
 
 MAX_CALLS = 100_000  # in the outbox
@@ -82,8 +83,7 @@ class Outbox:
             group.sealed = "key" in request or "workflow" in request or "positional" in request  # these fit in no batch
             if UPLOADS in request:
                 group.sealed, group.uploading = True, bool(request[UPLOADS].contents)
-            if data is not None:
-                group.data.append(data)
+            group.data = [] if data is None else [data]
             lane.groups.append(group)
             lane.last[owner, socket] = lane.last[None, socket] = group
             self._link(group)
@@ -97,10 +97,10 @@ class Outbox:
 
     def _link(self, group: Group) -> None:
         """Records that a group follows the thread's previous one, without keeping either alive."""
-        previous = self._thread.latest() if hasattr(self._thread, "latest") else None
-        self._thread.latest = weakref.ref(group)
-        if previous is not None:
-            previous.following = self._thread.latest
+        before = getattr(self._thread, "latest", None)
+        latest = self._thread.latest = weakref.ref(group)
+        if before is not None and (previous := before()) is not None:
+            previous.following = latest
 
     def adopt(self, group: Group) -> None:
         """Queues a sealed group that this process inherited."""
@@ -202,8 +202,9 @@ class Outbox:
                     return items
                 group.seal()
                 group.sending = True
+                if not items or items[-1][0] is not lane:
+                    self.lanes[name] = self.lanes.pop(name)  # other lanes come first next time
                 items.append((lane, group))
-                self.lanes[name] = self.lanes.pop(name)  # other lanes come first next time
         return items
 
     def _completed(self, loop: Loop, request: Request, items: list[tuple[Lane, Group]], started: float, outcome: Outcome) -> None:
@@ -214,8 +215,8 @@ class Outbox:
             results = outcome if isinstance(outcome, FlowError) else _results(request, outcome, len(items))
         except (LookupError, TypeError, ValueError, AttributeError):
             results, uncertain = Unreachable("the node sent a malformed response to the submitted calls"), True
-        for _, group in items:
-            group.uncertain |= uncertain
+        for _, group in items if uncertain else ():
+            group.uncertain = True
         try:
             self._handle(loop, network, items, results, started)
         finally:
@@ -239,15 +240,17 @@ class Outbox:
         self._note_progress(items, results)
         listeners: list[Listener] = []
         held: dict[Lane, FlowError] = {}
-        for (lane, group), result in zip(items, results):
-            if isinstance(result, str):
-                lane.network._has_policies |= "policy" in group.request
-                listeners += self._remove(lane, group, result)
-            elif isinstance(result, (Unreachable, Full)):
-                group.uncertain |= isinstance(result, Unreachable)
-                held[lane] = result
-            elif result is not None:
-                self._reject(lane, group, result)
+        # Taking turns with a submitting thread for each group is slow. But a rejection notifies listeners, so it must not hold the lock.
+        with self._lock if set(map(type, results)) == {str} else nullcontext():
+            for (lane, group), result in zip(items, results):
+                if isinstance(result, str):
+                    lane.network._has_policies |= "policy" in group.request
+                    listeners += self._remove(lane, group, result)
+                elif isinstance(result, (Unreachable, Full)):
+                    group.uncertain |= isinstance(result, Unreachable)
+                    held[lane] = result
+                elif result is not None:
+                    self._reject(lane, group, result)
         notify(listeners)
         for lane, error in held.items():
             self._hold(loop, lane, error, started)
@@ -344,14 +347,16 @@ class Outbox:
                 del self.lanes[lane.network, lane.name]
             elif len(lane.last) > _MAX_ITEMS:
                 lane.last = {source: last for source, last in lane.last.items() if not last.first and not last.error}
-            listeners, self.on_progress = take_all(group.on_accepted) + self.on_progress, []
+            listeners, self.on_progress = self.on_progress, []
+            if group.on_accepted:
+                listeners = take_all(group.on_accepted) + listeners
             if isinstance(result, str):
                 group.first, lane.error = result, None
                 self._accepted(group)
             else:
                 group.error = result
                 listeners += take_all(group.on_ended)
-            group.data, group.request = [], {}
+            group.data, group.request = NO_DATA, EMPTY
             return listeners
 
 
@@ -379,7 +384,9 @@ def fields_of(request: Mapping[str, Any], key: str, data: str | list[str] | None
     fields.pop("tracestate", None)
     if "policy" in fields:
         fields["policy"] = _policy.to_api(fields["policy"])
-    if data is not None:
+    if isinstance(data, str) and "\n" not in data:
+        fields["data"] = data
+    elif data is not None:
         fields.update(_keywords.batch_fields(data) if isinstance(data, list) else _keywords.call_fields(data))
     return fields
 
@@ -391,7 +398,9 @@ def trace_of(request: Mapping[str, Any]) -> bytes:
 
 def _may_share_request(first: Group, second: Group) -> bool:
     """Reports whether two groups can be in one Tasks/Send, whose headers apply to all its items."""
-    return not first.solo and not second.solo and trace_of(first.request) == trace_of(second.request)
+    if first.solo or second.solo:
+        return False
+    return "tracestate" not in first.request and "tracestate" not in second.request or trace_of(first.request) == trace_of(second.request)
 
 
 def _request(network: Network, groups: list[Group]) -> Request:
@@ -406,7 +415,8 @@ def _request(network: Network, groups: list[Group]) -> Request:
         if len(groups) == 1 and _client.is_legacy(network):
             method = "Tasks/SubmitBatch" if group.count > 1 else "Tasks/Submit"
             return Request(network, method, {**fields, "timeout": math.ceil(wait * 1000)}, wait=wait, silence=silence, retry_for=0, parent=group.parent, trace=trace)
-        items.append({"batch" if group.count > 1 else "run": fields, "parent": group.parent})
+        kind = "batch" if group.count > 1 else "run"
+        items.append({kind: fields, "parent": group.parent} if group.parent else {kind: fields})
     return Request(network, "Tasks/Send", {"items": items, "timeout": math.ceil(wait * 1000)}, wait=wait, silence=silence, retry_for=0, trace=trace)
 
 

@@ -35,10 +35,9 @@ class Prefetcher:
         wait, ended = min(max(timeout, 0.001), _MAX_WAIT), 0
         request = {"items": self._waits.items_of(groups), "timeout": math.ceil(wait * 1000)}
         with contextlib.suppress(FlowError, LookupError, TypeError, ValueError, AttributeError):
-            for result in group.network.ask("Tasks/Wait", request, wait, patience=0).get("results", ()):
-                if "calls" in result:
-                    self._waits.keep(groups[result.get("item", 0)], result["calls"])
-                    ended += len(result["calls"])
+            results = group.network.ask("Tasks/Wait", request, wait, patience=0).get("results", ())
+            self._waits.keep(groups, results)
+            ended = sum(len(result.get("calls", ())) for result in results)
         useful = 4 * ended >= sum(each.count for each in groups)
         self._window = min(2 * self._window, _MAX_CALLS) if useful else max(self._window // 2, _MIN_CALLS)
 

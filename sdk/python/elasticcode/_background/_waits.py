@@ -138,12 +138,13 @@ class Waits:
             group.failing_since = None
         self._start(loop, network, rest)
 
-    def keep(self, group: Group, calls: Iterable[Mapping[str, Any]]) -> None:
-        """Stores outcomes that the caller has fetched itself."""
+    def keep(self, groups: list[Group], results: Iterable[Mapping[str, Any]]) -> None:
+        """Stores the outcomes in a response to Tasks/Wait that the caller has fetched itself."""
         listeners: list[Listener] = []
         try:
             with self._lock:
-                self._store(group, calls, listeners)
+                for result in results:
+                    self._store(groups[result.get("item", 0)], result.get("calls", ()), listeners)
         finally:
             notify(listeners)
 
