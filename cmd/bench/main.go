@@ -222,7 +222,7 @@ func run(ctx context.Context, o options, to io.Writer) (err error) {
 		return pairs(ctx, o, dir, to)
 	}
 	r := newReport(ctx)
-	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, pythonTyped, neighbours, watchedMap, continuousBackup, namedSchedules, burst, pinnedCalls, durableLoads, goFunctions, otherModule, expressionLoads, kafkaSource, replay, stepLoads, storedMaps, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, tunnelLoads, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, backlog, agentChat} {
+	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonCallers, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, pythonTyped, neighbours, watchedMap, continuousBackup, namedSchedules, burst, pinnedCalls, durableLoads, goFunctions, otherModule, expressionLoads, kafkaSource, replay, stepLoads, storedMaps, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, tunnelLoads, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, backlog, agentChat} {
 		if err := measure(ctx, o, dir, r); err != nil {
 			return err
 		}

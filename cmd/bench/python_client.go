@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	pythonClientName = "Python client"
+	pythonClientName  = "Python client"
+	pythonCallersName = "Python callers"
 
 	// pythonRounds is how often the two sides of a ratio take turns. The median is reported.
 	pythonRounds = 5
@@ -126,6 +127,21 @@ func pythonClientOn(ctx context.Context, o options, dir string, n int, r *Report
 		r.addResource(n, name, 100*ratio(median), "% of "+c.against)
 	}
 	return nil
+}
+
+// pythonCallers compares callers that each wait for one call with the client and node of another build.
+// The CPU times of the node and workers, and the log entries, include a warm-up that adds a fifth.
+func pythonCallers(ctx context.Context, o options, dir string, r *Report) error {
+	if !o.wants(pythonCallersName) {
+		return nil
+	}
+	load := func(name, kind string, inFlight int) buildLoad {
+		return buildLoad{what: pythonCallersName + ", " + name, latency: inFlight == 1, run: func(ctx context.Context, b build) (Figure, error) {
+			return pythonLoad(ctx, b.network, b.sdk, kind, inFlight, o.each/buildRounds)
+		}}
+	}
+	loads := []buildLoad{load("64 coroutines", "coroutines", 64), load("one coroutine", "coroutines", 1), load("one blocking call", "blocking", 1)}
+	return compareBuilds(ctx, o, filepath.Join(dir, "python-callers"), 1, func(*network) error { return nil }, loads, r)
 }
 
 func pythonLoad(ctx context.Context, w *network, sdk, kind string, inFlight int, d time.Duration) (Figure, error) {

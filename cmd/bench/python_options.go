@@ -31,7 +31,8 @@ var spellings = []struct{ name, submit string }{
 	{"plain calls", "add.submit(n, 1)"},
 	{"keywords", "add.submit(n, two=1)"},
 	{"a shared policy", "retried.submit(n, 1)"},
-	{"distinct keys", "add.options(key=f'{run}-{n}').submit(n, 1)"},
+	{"distinct keys", "add.options(key=f'order-{run}-{n}').submit(n, 1)"},
+	{"random UUIDs as keys", "add.options(key=str(uuid.uuid4())).submit(n, 1)"},
 	{"distinct tags", "add.options(tags={'order': n}).submit(n, 1)"},
 }
 
@@ -42,7 +43,7 @@ import resource, sys, time, uuid
 from elasticcode import Socket
 
 add, count, submit = Socket(sys.argv[1]), int(sys.argv[2]), eval("lambda n: " + sys.argv[3])
-retried, run = add.options(retries=3), uuid.uuid4()
+retried, run = add.options(retries=3), uuid.uuid4().hex[:8]
 assert submit(-1).get() == 0
 begun, used = time.perf_counter(), time.process_time()
 for n, result in enumerate([submit(n) for n in range(count)]):
