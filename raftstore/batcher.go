@@ -16,8 +16,7 @@ import (
 )
 
 // batcher packs the commands that callers propose at the same time into one log
-// entry. It never waits for more: while entries are on their way to the disk,
-// the next one fills by itself.
+// entry. It waits for more only if its pacer allows that.
 type batcher struct {
 	queue   chan *proposal
 	bytes   atomic.Int64 // of the commands in queue
@@ -28,6 +27,7 @@ type batcher struct {
 	committed func(time.Duration)
 	refusal   func(error) error // what a caller is told of an error
 	over      *proposal
+	pacer     pacer
 
 	stop chan struct{}
 	done sync.WaitGroup
@@ -52,8 +52,9 @@ type answer struct {
 	err    error
 }
 
-func startBatcher(begin beginEntry, committed func(time.Duration), refusal func(error) error, propose func([]byte) raft.ApplyFuture) *batcher {
+func startBatcher(appends *appendTime, begin beginEntry, committed func(time.Duration), refusal func(error) error, propose func([]byte) raft.ApplyFuture) *batcher {
 	b := &batcher{queue: make(chan *proposal, MaxQueued), free: make(chan struct{}, MaxInFlight), begin: begin, committed: committed, refusal: refusal, propose: propose, stop: make(chan struct{})}
+	b.pacer.appends = appends
 	for range MaxInFlight {
 		b.free <- struct{}{}
 	}
@@ -121,17 +122,19 @@ func (b *batcher) run() {
 			continue
 		}
 		future, own := b.propose(encodeBatch(entry, batch)), len(entry.Commands)
+		applied := b.pacer.proposed(len(batch))
 		// Nobody waits for its end: raft may forget a future that is committed as it shuts down.
 		go func() {
 			if err := b.finish(future, batch, own); err == nil && b.committed != nil {
 				b.committed(time.Since(began))
 			}
+			close(applied)
 			b.free <- struct{}{}
 		}()
 	}
 }
 
-// gather waits for one proposal and takes what else is there.
+// gather waits for one proposal, and adds those that are queued or arrive while the entry may wait.
 func (b *batcher) gather() []*proposal {
 	first := b.over
 	b.over = nil
@@ -143,17 +146,32 @@ func (b *batcher) gather() []*proposal {
 		}
 	}
 	batch, size := []*proposal{first}, len(first.command.Body)
+	var timeout <-chan time.Time
 	for len(batch) < MaxBatchCommands && size < MaxBatchBytes && !buggify.On(buggify.SmallEntry) {
+		var p *proposal
 		select {
-		case p := <-b.queue:
-			if size += len(p.command.Body); size > messages.MaxEntryBytes {
-				b.over = p
+		case p = <-b.queue:
+		default:
+			limit := b.pacer.limit(len(batch))
+			if limit == 0 {
 				return batch
 			}
-			batch = append(batch, p)
-		default:
+			if timeout == nil {
+				timeout = time.After(limit)
+			}
+			select {
+			case p = <-b.queue:
+			case <-b.pacer.previous:
+				continue // to take what was queued meanwhile
+			case <-timeout:
+				return batch
+			}
+		}
+		if size += len(p.command.Body); size > messages.MaxEntryBytes {
+			b.over = p
 			return batch
 		}
+		batch = append(batch, p)
 	}
 	return batch
 }

@@ -43,7 +43,7 @@ func TestProposerReceivesTheOutcomeOfItsEntry(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		var commits trace
 		proposed := make(chan *pendingEntry, 1)
-		b := startBatcher(
+		b := startBatcher(new(appendTime),
 			func(<-chan struct{}) (messages.Entry, error) {
 				return messages.Entry{Commands: []messages.Command{assignment("gap")}}, nil
 			},

@@ -51,7 +51,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 	}
 	g.recordsGaps = c.RecordsGaps
 	g.dropCache = c.DropCache
-	g.batcher = startBatcher(g.newEntry, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, func(data []byte) raft.ApplyFuture { return g.raft.Load().Apply(data, 0) })
+	g.batcher = startBatcher(&g.guard.took, g.newEntry, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, func(data []byte) raft.ApplyFuture { return g.raft.Load().Apply(data, 0) })
 	go g.supervise()
 	return g, nil
 }

@@ -57,7 +57,7 @@ func TestFullProposalQueueAcceptsAsMuchAgainAfterItDrains(t *testing.T) {
 	for size, capacity := range map[int]int{1: MaxQueued, large: MaxQueuedBytes / large} {
 		synctest.Test(t, func(t *testing.T) {
 			outcome := make(chan error) // of the entry that the batcher begins
-			b := startBatcher(func(<-chan struct{}) (messages.Entry, error) { return messages.Entry{}, <-outcome }, nil, func(err error) error { return err },
+			b := startBatcher(new(appendTime), func(<-chan struct{}) (messages.Entry, error) { return messages.Entry{}, <-outcome }, nil, func(err error) error { return err },
 				func(data []byte) raft.ApplyFuture {
 					e, _ := messages.DecodeEntry(data)
 					return committedEntry{len(e.Commands)}
