@@ -36,8 +36,8 @@ type Config struct {
 	Role      string   // all, server or worker; empty: all
 	JoinToken string   // file with the token of a worker node
 	Zone      string   // the node's failure domain; the replicas of a group are spread over zones
-	// SpreadDelay is how long all servers must be up before replicas and leaders move. It is 5 minutes
-	// unless a test sets it.
+	// SpreadDelay is how long all servers must be up before replicas move. It is 5 minutes
+	// unless a test sets it. The delays for leaders derive from it.
 	SpreadDelay time.Duration
 	// Partitions of the network, if this node bootstraps it. The default is 2.
 	Partitions      int

@@ -16,19 +16,29 @@ import (
 )
 
 const (
-	// defaultSpreadDelay is how long the servers must be up and unchanged before anything is moved
+	// defaultSpreadDelay is how long the servers must be up and unchanged before a replica is moved
 	// only for balance. It lets a rolling restart or the start of several servers finish first.
 	defaultSpreadDelay = 5 * time.Minute
-	// transfersPerDelay makes the pause between two transfers of leadership 30 seconds.
+	// transfersPerDelay shortens that delay to 30 seconds for leaders, whose transfer copies no data.
+	// That is also the shortest pause between two transfers of one partition.
 	transfersPerDelay = 10
+	// With up to fewPartitions, the processors of a repository share a partition. A transfer then gains
+	// little, so leaders wait as long as replicas.
+	fewPartitions = 2
 )
 
 // planner decides when the meta group's leader applies the rules of package placement.
 type planner struct {
 	node        *Node
-	servers     []uint64  // the versions of the servers' objects
-	stableSince time.Time // when those last changed
-	transferred time.Time // when a transfer of leadership was last in progress
+	servers     []uint64                  // the versions of the servers' objects
+	stableSince time.Time                 // when those last changed
+	transfers   map[uint32]leaderTransfer // the latest of each partition
+}
+
+// leaderTransfer is a completed or cancelled transfer of a partition's leadership.
+type leaderTransfer struct {
+	ended time.Time
+	pause time.Duration // until the next may start
 }
 
 // next returns the next change to the groups' placements, or nil.
@@ -71,18 +81,39 @@ func (p *planner) next(actual map[messages.GroupID][]cluster.Server) (*messages.
 
 // spread returns the next change that only improves the balance, or nil.
 func (p *planner) spread(groups []placement.Group, members []placement.Member) *messages.PlaceGroup {
+	delay := cmp.Or(p.node.config.SpreadDelay, defaultSpreadDelay)
 	if change := placement.EndTransfer(groups, members); change != nil {
-		p.transferred = time.Now()
+		p.backOff(change.Group, delay)
 		return change
 	}
-	delay := cmp.Or(p.node.config.SpreadDelay, defaultSpreadDelay)
-	if time.Since(p.stableSince) < delay {
+	switch stable := time.Since(p.stableSince); {
+	case stable >= delay:
+		if change := placement.NextMove(groups, members); change != nil {
+			return change
+		}
+	case stable < delay/transfersPerDelay || len(groups)-1 <= fewPartitions:
 		return nil
 	}
-	if change := placement.NextMove(groups, members); change != nil || time.Since(p.transferred) < delay/transfersPerDelay {
-		return change
+	// No other partition moves in place of one that must wait. Otherwise, a server that keeps losing
+	// its leadership would interrupt each of its partitions in turn.
+	change := placement.NextLeader(groups, members)
+	if last := p.transfers[change.GetGroup()]; time.Since(last.ended) < last.pause {
+		return nil
 	}
-	return placement.NextLeader(groups, members)
+	return change
+}
+
+// backOff records the end of a transfer. The partition's pause doubles with each transfer, up to
+// delay, and is reset once the partition has had none for twice that time.
+func (p *planner) backOff(group uint32, delay time.Duration) {
+	pause := delay / transfersPerDelay
+	if last := p.transfers[group]; time.Since(last.ended) < 2*delay {
+		pause = min(2*last.pause, delay)
+	}
+	if p.transfers == nil {
+		p.transfers = map[uint32]leaderTransfer{}
+	}
+	p.transfers[group] = leaderTransfer{time.Now(), pause}
 }
 
 // logPlaced logs the changes of placement that concern an operator.

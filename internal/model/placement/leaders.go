@@ -13,6 +13,9 @@ import (
 // share no partition, so NextLeader searches for a chain of transfers between them. It returns the
 // last transfer of the shortest chain, and later calls find the others.
 func NextLeader(groups []Group, members []Member) *messages.PlaceGroup {
+	// A server that is down stops mattering once its replicas have been replaced.
+	load := replicasOf(groups)
+	members = slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return !m.Up && load[m.Node] == 0 })
 	plans := plansAtRest(groups, members)
 	led := map[string][]*plan{}
 	most := 0
@@ -33,7 +36,8 @@ func NextLeader(groups []Group, members []Member) *messages.PlaceGroup {
 }
 
 // relieveLeaders searches breadth-first from the servers that lead n partitions for one that leads
-// at most n-2.
+// at most n-2. Among a server's peers it chooses the one that leads the fewest, so that the partition
+// need not move again.
 func relieveLeaders(n int, led map[string][]*plan, members []Member) *messages.PlaceGroup {
 	var queue []string
 	for _, m := range members {
@@ -42,18 +46,22 @@ func relieveLeaders(n int, led map[string][]*plan, members []Member) *messages.P
 		}
 	}
 	for i := 0; i < len(queue); i++ {
+		var best *messages.PlaceGroup
+		fewest := n - 1
 		for _, p := range led[queue[i]] {
 			for _, r := range p.replicas {
 				switch {
 				case !p.mayLead(r.Node) || slices.Contains(queue, r.Node):
-				case len(led[r.Node]) <= n-2:
-					change := p.change()
-					change.PreferredLeader = r.Node
-					return change
+				case len(led[r.Node]) < fewest:
+					best, fewest = p.change(), len(led[r.Node])
+					best.PreferredLeader = r.Node
 				default:
 					queue = append(queue, r.Node)
 				}
 			}
+		}
+		if best != nil {
+			return best
 		}
 	}
 	return nil

@@ -174,6 +174,18 @@ func TestNothingMovesToDrainedOrTroubledServers(t *testing.T) {
 	}
 }
 
+func TestLeadersAreSpreadOnceALostServerIsReplaced(t *testing.T) {
+	n := zoned(t, "xxxx")
+	n.member("c").Up, n.member("c").DownSince = false, n.now
+	for _, want := range []string{"[0 2 2 2] [0 0 0 2]", "[0 2 2 2] [0 0 1 1]"} {
+		n.rest(true)
+		if got := fmt.Sprint(n.loads()); got != want {
+			t.Errorf("the servers have replicas and leaders %s, want %s: %s", got, want, n)
+		}
+		n.now += DeadAfter + 1
+	}
+}
+
 func TestPartitionStaysPendingWithoutAllItsVoters(t *testing.T) {
 	n := zoned(t, "xyz")
 	n.member("c").Up = false
