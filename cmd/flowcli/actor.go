@@ -41,7 +41,7 @@ func newActorLs(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:               "ls [CLASS]",
 		Short:             "List actor classes, or the stored actors of one class",
-		Example:           "flowcli actor ls\nflowcli actor ls shop.Cart\nflowcli -o jsonl actor ls shop.Cart",
+		Example:           "flowcli ls actors\nflowcli ls actors shop.Cart\nflowcli -o jsonl ls actors shop.Cart",
 		Args:              command.OneAnd("to show one actor, run: flowcli actor show CLASS %s"),
 		ValidArgsFunction: c.completeClasses,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -116,7 +116,7 @@ func newActorDelete(c *cli) *cobra.Command {
 		}
 		if info.Tag == "" && len(info.Reminders) == 0 { // probably a mistyped ID
 			return messages.Errorf(messages.NotFound, "delete", "actor "+actor.Class+" "+actor.ID, "the actor has no state or reminders").
-				WithHint("list the actors with: flowcli actor ls %s", actor.Class)
+				WithHint("list the actors with: flowcli ls actors %s", actor.Class)
 		}
 		if err := actor.DeleteState(ctx); err != nil {
 			return err
@@ -133,7 +133,7 @@ func (c *cli) takesActor(cmd *cobra.Command, more bool, run func(ctx context.Con
 		switch {
 		case len(args) < 2:
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a class and an actor ID are required").
-				WithHint("list them with: %s", strings.TrimSpace("flowcli actor ls "+firstOf(args...)))
+				WithHint("list them with: %s", strings.TrimSpace("flowcli ls actors "+firstOf(args...)))
 		case more && len(args) == 2:
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "missing state").WithHint("pass a JSON object, or NAME=VALUE pairs")
 		case !more && len(args) > 2:

@@ -91,10 +91,10 @@ func onlyOpenRun(cmd *cobra.Command, net *client.Client, name string) (string, e
 		list += fmt.Sprintf("\n  %s  owned by %s, since %s%s", call.Id, call.Owner, clock(call.Received), callinfo.WhyWaiting(call))
 	}
 	if more != nil {
-		list += "\n  and more: flowcli workflow ls " + name + " --unfinished"
+		list += "\n  and more: flowcli ls workflows " + name + " --unfinished"
 	}
 	return "", messages.Errorf(messages.Conflict, cmd.CommandPath(), name, "several workflows with this name are running:%s", list).
-		WithHint("specify one by ID; flowcli task show ID shows a workflow's input")
+		WithHint("specify one by ID; flowcli call show ID shows a workflow's input")
 }
 
 // rootWorkflow returns the submitted workflow for a member of one of its maps. Members have the same name.
@@ -156,7 +156,7 @@ func (c *cli) lastCall(ctx context.Context, net *client.Client, onlyWorkflows bo
 		last = call
 	}
 	if last == nil {
-		return "", messages.Errorf(messages.NotFound, "find the last call", "of "+owner, "no call by this user was found among the latest %d calls", maxScannedCalls).WithHint("list calls with flowcli ls calls, and workflows with flowcli workflow ls")
+		return "", messages.Errorf(messages.NotFound, "find the last call", "of "+owner, "no call by this user was found among the latest %d calls", maxScannedCalls).WithHint("list calls with flowcli ls calls, and workflows with flowcli ls workflows")
 	}
 	return last.Id, nil
 }

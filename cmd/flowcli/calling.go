@@ -207,7 +207,7 @@ func goingOn(call *messages.CallInfo, failed error) error {
 		return hinted{failed, fmt.Sprintf("to try an expression with this run's values, use: flowcli workflow eval EXPRESSION --run %s --path '%s'", call.Id, call.Error.Path)}
 	}
 	if call.Error.GetType() == "too_large" && call.Error.GetCall() == "" { // a rerun would get the same
-		return hinted{failed, "pass a smaller value or a file name; flowcli task run --json-lines accepts any number of lines"}
+		return hinted{failed, "pass a smaller value or a file name; flowcli run --json-lines accepts any number of lines"}
 	}
 	if call.Kind.Durable() && stateOf(call) == "failed" {
 		return hinted{failed, fmt.Sprintf("flowcli workflow show %s shows the call's turns; after a fix, spawn the code and run: flowcli rerun %[1]s", call.Id)}
@@ -215,7 +215,7 @@ func goingOn(call *messages.CallInfo, failed error) error {
 	if call.IsWorkflow || call.Workflow != "" {
 		hint := "flowcli rerun " + call.Id + " reruns the parts that did not finish; commit and spawn any code fix first"
 		if step := call.Error.GetCall(); step != "" && step != call.Id {
-			hint = "flowcli task show " + step + " shows the step's input; " + hint
+			hint = "flowcli call show " + step + " shows the step's input; " + hint
 		}
 		return hinted{failed, hint}
 	}

@@ -43,7 +43,7 @@ Run spawn again to update them. The old code serves until the new code is ready.
 
 Without flags, spawn deploys the project in this directory. [tool.elasticcode] in
 pyproject.toml, or "elasticcode" in package.json, selects the code.`,
-		examples: "flowcli spawn\nflowcli spawn --env-file .env --concurrency auto\nflowcli spawn -g https://example.org/me/shop --app 'shop.*.tasks'",
+		examples: "flowcli spawn\nflowcli spawn --env-file .env -w auto\nflowcli spawn -g https://example.org/me/shop --app 'shop.*.tasks'",
 		flags:    []string{"app", "branch", "canary", "concurrency", "dry-run", "env", "env-file", "gitrepo", "memory", "name", "prune", "secrets"},
 		omitted:  "All options",
 	},

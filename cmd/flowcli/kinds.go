@@ -118,8 +118,8 @@ func things() []thing {
 		},
 		{
 			name: "call", plural: "calls",
-			notAdded:   "to create a call, run a socket: `flowcli task run -s SOCKET -d DATA`",
-			notUpdated: "call records are immutable; to run the socket again, use `flowcli task run -s SOCKET -d DATA`",
+			notAdded:   "to create a call, run a socket: `flowcli run SOCKET ARG…`",
+			notUpdated: "call records are immutable; to run the socket again, use `flowcli run SOCKET ARG…`",
 			notDeleted: "calls are retained as history; to cancel a call that has not completed, run `flowcli task cancel ID`",
 		},
 	}

@@ -51,12 +51,12 @@ JSON output includes each call's arguments and result.
 Messages that are waiting at a gate for other arguments are not calls yet, so they are not
 listed. The number of such messages appears below the table, or as "at_gates" in JSON. At
 most 1,000 are counted per partition.
-Use "flowcli ls gates" to find them, and "flowcli ls call ID" to show one.`,
+Use "flowcli ls gates" to find them, and "flowcli call show ID" to show one.`,
 		Example: `flowcli ls calls
 flowcli ls calls -p 2 -r 20 -u
 flowcli ls calls -s pyfi.processors.sample.do_this --state failed
 flowcli ls calls -t 0193a1b2-c3d4-7001-8f00-0123456789ab
-flowcli ls calls --state failed --since 1d --csv > failed.csv
+flowcli ls calls --state failed --since 1d -o csv > failed.csv
 flowcli ls calls --text "order 17" --since 2026-01-31`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -11,7 +11,7 @@ func newNode(c *cli) *cobra.Command {
 	ls := &cobra.Command{
 		Use:     "ls",
 		Short:   "List the nodes of the network",
-		Example: "flowcli node ls",
+		Example: "flowcli ls nodes",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.listObjects(cmd.Context(), thingOf(messages.Kind_KIND_NODE), "", 1, 0)

@@ -36,11 +36,11 @@ argument, followed by the ARGs (see "flowcli task run --help").
 
 If no node responds, the command fails after one second. With --timeout, it keeps trying
 for that long, which helps if a node is still starting.`,
-		Example: `flowcli run pyfi.processors.sample.do_this "some data"
-flowcli run pyfi.processors.sample.add_two one=2 two=3
-flowcli run pyfi.processors.sample.emit_one '[1, 2, 3]'
+		Example: `flowcli run shop.add 2 3
+flowcli run shop.add a=2 b=3
+flowcli run shop.total '[1, 2, 3]'
 flowcli run ml.features --file raw=data.csv --save out/
-ls | jq -R . | flowcli run pyfi.processors.sample.do_this --json-lines`,
+ls | jq -R . | flowcli run shop.index --json-lines`,
 		ValidArgsFunction: c.completeNames(messages.Kind_KIND_SOCKET),
 	}
 	f.define(cmd)

@@ -39,7 +39,7 @@ func newAddSecret(c *cli, t thing) *cobra.Command {
 encrypted and is never displayed.
 
 To pass the secret to a processor, set --secret NAME or --secret VARIABLE=NAME on the processor.`
-	cmd.Example = "flowcli add secret DB_URL\nflowcli add secret DB_URL < url.txt\nflowcli update processor proc1 --secret DB_URL"
+	cmd.Example = "flowcli add secret DB_URL\nflowcli add secret DB_URL < url.txt\nflowcli update processor proc1 --secrets DB_URL"
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		object, err := newObject(cmd, args, t)
 		if err != nil {

@@ -36,7 +36,7 @@ Queries return only the data that you have permission to see. A statement can re
 		Example: `flowcli sql "select state, count(*) from call group by state"
 flowcli sql --tables
 flowcli sql --tables call
-flowcli --csv sql "select * from dead where died > datetime('now', '-1 day')" > dead.csv`,
+flowcli -o csv sql "select * from dead where died > datetime('now', '-1 day')" > dead.csv`,
 		Args: cobra.ArbitraryArgs,
 	}
 	tables := cmd.Flags().Bool("tables", false, "list the tables, or the columns of the named tables")

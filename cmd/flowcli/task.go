@@ -173,7 +173,7 @@ func newTaskShow(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "show ID",
 		Short:   "Show a call's arguments, events, result and log",
-		Example: "flowcli task show 0193a1b2-c3d4-7001-8f00-0123456789ab",
+		Example: "flowcli call show 0193a1b2-c3d4-7001-8f00-0123456789ab",
 	}
 	c.takesCall(cmd, func(cmd *cobra.Command, id string) error {
 		return c.showCall(cmd.Context(), id, callParts{result: true, arguments: true, log: true})

@@ -20,7 +20,7 @@ func newLogs(c *cli) *cobra.Command {
 	cmd := logsCommand(c, true)
 	cmd.Short = "Print the logs of a call or a workflow"
 	cmd.Long = `Print the logs of a call. For a workflow, print the logs of all calls in its run, oldest
-first. The flags are the same as for "flowcli task logs".`
+first.`
 	cmd.Example = "flowcli logs last\nflowcli logs 01a2b13d-a5b670bd0001 --follow\nflowcli logs --socket shop.quote --since 1h"
 	return cmd
 }

@@ -176,7 +176,7 @@ functions are also listed, with the function's socket as the workflow name.
 
 --waiting, -i, -o jsonl and --csv list all workflows, unless you pass --page or --rows.
 Otherwise, table, JSON and YAML output show one page and indicate whether there are more.`,
-		Example: "flowcli workflow ls\nflowcli workflow ls nightly --state failed\nflowcli workflow ls --waiting\nflowcli workflow ls --saved",
+		Example: "flowcli ls workflows\nflowcli ls workflows nightly --state failed\nflowcli ls workflows --waiting\nflowcli ls workflows --saved",
 		Args:    atMostOne,
 	}
 	flags := cmd.Flags()

@@ -70,8 +70,8 @@ key is needed. Credentials come from the AWS_* variables.
 
 Only the header of each backup is read. To check that a backup is complete, run
 "flowcli backup verify".`,
-		Example: `flowcli backup ls /backup/flow
-flowcli backup ls s3://bucket/flow`,
+		Example: `flowcli ls backups /backup/flow
+flowcli ls backups s3://bucket/flow`,
 		Args: command.AtMostOne,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {

@@ -29,7 +29,7 @@ NAME=VALUE pairs are combined into an object. To pass text of that form, quote i
 
 With --wait, the command prints the reply of a durable function. With --socket and --tag or
 --all, omit the ID: every unfinished call of the socket that has the tags gets the answer.`,
-		Example: `flowcli workflow ls --waiting
+		Example: `flowcli ls workflows --waiting
 flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved by=bob
 flowcli workflow answer 0193a1b2-c3d4-7001-8f00-0123456789ab approved --refuse "too expensive"
 flowcli workflow answer ada -s support.chat message "Hello" --wait
@@ -52,7 +52,7 @@ flowcli workflow answer -s orders.fulfil --tag sku=tea recalled "batch 12"`,
 		if len(args) < 2 && many {
 			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "an event name is required")
 		} else if len(args) < 2 {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a workflow ID and an event name are required").WithHint("flowcli workflow ls --waiting")
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a workflow ID and an event name are required").WithHint("flowcli ls workflows --waiting")
 		}
 		request := &messages.AnswerRequest{Event: args[1], Path: *path, Refuse: cmd.Flag("refuse").Changed, Reason: *refuse}
 		if len(args) > 2 {

@@ -25,7 +25,7 @@ func NewApprove(env Env) *cobra.Command {
 You can omit EVENT if the workflow is waiting for only one event and you pass no DATA. You
 can use the workflow's name instead of its ID if it has only one unfinished run. The answer is
 parsed as in "flowcli workflow answer".`,
-		Example: "flowcli workflow ls --waiting\nflowcli approve 01a2b13d-a5b670bd0001\nflowcli approve payout release by=bob",
+		Example: "flowcli ls workflows --waiting\nflowcli approve 01a2b13d-a5b670bd0001\nflowcli approve payout release by=bob",
 	}
 	answers(env, cmd, "was approved", func(request *messages.AnswerRequest, words []string) error {
 		if len(words) > 0 && !strings.Contains(words[0], "=") {
@@ -71,7 +71,7 @@ func answers(env Env, cmd *cobra.Command, accepted string, fill func(request *me
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "missing workflow ID").WithHint("flowcli workflow ls --waiting")
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "missing workflow ID").WithHint("flowcli ls workflows --waiting")
 		}
 		request := &messages.AnswerRequest{Path: *path}
 		if err := fill(request, args[1:]); err != nil {
@@ -108,7 +108,7 @@ func onlyEvent(cmd *cobra.Command, net *client.Client, id, path string) (string,
 	switch len(events) {
 	case 0:
 		return "", messages.Errorf(messages.Conflict, cmd.CommandPath(), id, "the workflow is not waiting for an approval or any other event (state: %s)", callinfo.State(call)).
-			WithHint("to list the workflows that are waiting, run: flowcli workflow ls --waiting")
+			WithHint("to list the workflows that are waiting, run: flowcli ls workflows --waiting")
 	case 1:
 		return events[0], nil
 	}

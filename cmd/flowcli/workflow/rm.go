@@ -19,7 +19,7 @@ func newRm(env Env) *cobra.Command {
 		Use:     "rm NAME",
 		Short:   "Delete a saved workflow",
 		Long:    "Delete a saved workflow. Runs that have already started continue.",
-		Example: "flowcli workflow rm nightly",
+		Example: "flowcli delete workflow nightly",
 		Args:    command.AtMostOne,
 	}
 	command.NameFlags(cmd, "workflow")
@@ -48,7 +48,7 @@ func newRm(env Env) *cobra.Command {
 func removeSaved(ctx context.Context, net *client.Client, name string, force bool) error {
 	there, err := net.Get(ctx, messages.Kind_KIND_PROCESSOR, name)
 	if err == nil && SavedIn(there.Object) == nil || errors.Is(err, messages.NotFound) {
-		return messages.Errorf(messages.NotFound, "delete workflow", name, "no saved workflow has this name").WithHint("flowcli workflow ls --saved")
+		return messages.Errorf(messages.NotFound, "delete workflow", name, "no saved workflow has this name").WithHint("flowcli ls workflows --saved")
 	} else if err != nil {
 		return err
 	}

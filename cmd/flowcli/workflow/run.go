@@ -48,7 +48,7 @@ flowcli workflow run nightly.yaml --lines names.txt`,
 			text, err = savedTree(cmd.Context(), env, args[0])
 			if errors.Is(err, messages.NotFound) {
 				return withFileHint(messages.Errorf(messages.NotFound, "run workflow", args[0], "no such file or saved workflow").
-					WithHint("list saved workflows with flowcli workflow ls --saved; if you are allowed to run the workflow but not to view it, use: flowcli run %s", args[0]), args[0])
+					WithHint("list saved workflows with flowcli ls workflows --saved; if you are allowed to run the workflow but not to view it, use: flowcli run %s", args[0]), args[0])
 			}
 		}
 		if err != nil {

@@ -137,7 +137,7 @@ func showSaved(ctx context.Context, env Env, name string) error {
 	text, err := savedTree(ctx, env, name)
 	if errors.Is(err, messages.NotFound) {
 		return messages.Errorf(messages.NotFound, "show workflow", name, "no workflow has this ID or name").
-			WithHint("list IDs with `flowcli workflow ls`, and names with `flowcli workflow ls --saved`. To look up a custom ID set with --id, also pass -s SOCKET")
+			WithHint("list IDs with `flowcli ls workflows`, and names with `flowcli ls workflows --saved`. To look up a custom ID set with --id, also pass -s SOCKET")
 	}
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func showSaved(ctx context.Context, env Env, name string) error {
 	case env.Structured():
 		return env.WriteDocument(root)
 	}
-	env.Notef("showing the saved definition; to list its runs, use: flowcli workflow ls %s", name)
+	env.Notef("showing the saved definition; to list its runs, use: flowcli ls workflows %s", name)
 	if root.Name != "" { // print the name first, where users expect it
 		if err := document.WriteYAML(env.Stdout(), document.Object{{Name: "name", Value: root.Name}}); err != nil {
 			return err

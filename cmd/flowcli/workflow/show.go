@@ -83,7 +83,7 @@ func showPart(ctx context.Context, env Env, id, path string) error {
 	call, _ := net.GetCall(ctx, id, false) // the next request reports any error
 	switch {
 	case call.GetKind().Durable() && path != "":
-		return messages.Errorf(messages.Invalid, "show", "call "+id, "--path works only for workflows, but this call runs a durable function").WithHint("omit --path; to show a call that the function made, run: flowcli task show ID")
+		return messages.Errorf(messages.Invalid, "show", "call "+id, "--path works only for workflows, but this call runs a durable function").WithHint("omit --path; to show a call that the function made, run: flowcli call show ID")
 	case call.GetKind().Durable():
 		return env.ShowJournal(ctx, net, id)
 	}

@@ -25,7 +25,7 @@ _ALTERNATIVES = {
     "query_task": "flowcli ls calls --tag celery_id=ID",
     "registered": "flowcli ls sockets",
     "active_queues": "flowcli ls sockets",
-    "rate_limit": "flowcli update socket NAME --ratelimit RATE",
+    "rate_limit": "flowcli update socket NAME --rate-limit RATE",
     "revoke_by_stamped_headers": "revoke() with task IDs",
 }
 
