@@ -23,6 +23,15 @@ func shellIn(t *testing.T) (top string, f *fake, s *shell) {
 	return top, f, newShell(t, f)
 }
 
+// flowcli init creates no repository, so this is a common first mistake.
+func TestSpawnOfAProjectOutsideGitIsAUsageError(t *testing.T) {
+	_, _, s := shellIn(t)
+	if err := os.WriteFile("pyproject.toml", []byte("[tool.elasticcode]\napp = \"shop\"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	complains(t, s.run("spawn"), 2, "the project is not in a git repository", "git init")
+}
+
 // Spawning must work from a subdirectory, and must list uncommitted files.
 func TestSpawnLocalRepository(t *testing.T) {
 	top, f, s := shellIn(t)

@@ -24,7 +24,11 @@ func defaultRepository(ctx context.Context, flags *pflag.FlagSet) error {
 	if table, _, err := workingTable(ctx, "."); err != nil || table == nil && !namesGoPackage(flagText(flags, "app")) {
 		return err
 	}
-	return flags.Set("gitrepo", ".")
+	if err := flags.Set("gitrepo", "."); err != nil { // its text names a flag that the user did not type
+		return messages.Errorf(messages.Invalid, "spawn", "", "the project is not in a git repository").
+			WithHint("create one with `git init && git add . && git commit -m initial`, or run uncommitted code with: flowcli dev")
+	}
+	return nil
 }
 
 // workingTable returns the table that applies to a directory, from uncommitted files. It also returns

@@ -31,7 +31,7 @@ func OnlyModule(op, dir string, files []string) (string, error) {
 	modules := ModulesAmong(files)
 	switch len(modules) {
 	case 0:
-		return "", messages.Errorf(messages.NotFound, op, dir, "no module with functions was found").WithHint("create hello.py with a function, such as: def greet(name): return f\"Hello {name}\"")
+		return "", messages.Errorf(messages.NotFound, op, dir, "no module with functions was found").WithHint("run `flowcli init`, or create hello.py with a function, such as: def greet(name): return f\"Hello {name}\"")
 	case 1:
 		return modules[0], nil
 	}
