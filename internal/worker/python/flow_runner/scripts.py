@@ -132,7 +132,7 @@ def check(values: tuple, named: dict[str, Any]) -> None:
     for name in named:
         if not name or "=" in name or "\0" in name:
             raise ValueError("an argument cannot be named %r: not a valid variable name" % name)
-        if name in os.environ or RESERVED.fullmatch(name):
+        if name in os.environ or RESERVED.fullmatch(name) or sys.platform == "darwin" and name.startswith("DYLD_"):
             raise ValueError("an argument cannot be named %s: that environment variable is reserved" % name)
     if any(isinstance(value, str) and "\0" in value for value in (*values, *named.values())):
         raise ValueError("an argument contains a NUL character, which cannot be passed to a program: send it as base64")

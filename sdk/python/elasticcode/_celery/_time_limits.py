@@ -1,4 +1,4 @@
-"""Celery's time limits. They use POSIX timers and real-time signals, so a task is free to use SIGALRM."""
+"""Celery's time limits. They use their own timers and signals, so a task is free to use SIGALRM."""
 
 from __future__ import annotations
 
@@ -6,12 +6,14 @@ import ctypes
 import faulthandler
 import functools
 import signal
+import threading
 from typing import Callable, NoReturn
 
 from celery import exceptions
 
 _KILL_DELAY = 5.0  # seconds after the hard time limit at which a task that has not stopped ends its process
-_RAISE_SIGNAL, _KILL_SIGNAL = 50, 51  # real-time signals on Linux, where workers run
+_REAL_TIME = hasattr(signal, "SIGRTMIN")  # macOS has neither real-time signals nor timer_create()
+_RAISE_SIGNAL, _KILL_SIGNAL = (50, 51) if _REAL_TIME else (30, 31)  # SIGUSR1 and SIGUSR2 on macOS
 _CLOCK_MONOTONIC = 1
 _STDERR = 2
 
@@ -47,10 +49,30 @@ class _Timer:
             raise OSError(ctypes.get_errno(), "cannot set the timer for the task's time limit")
 
 
+class _ThreadTimer:
+    """Sends a signal to the thread that sets it. It is late while C code holds the interpreter's lock."""
+
+    def __init__(self, number: int) -> None:
+        self._number = number
+        self._thread: threading.Timer | None = None
+
+    def set(self, seconds: float) -> None:
+        """Starts the timer, or stops it if `seconds` is 0."""
+        if self._thread:
+            self._thread.cancel()
+            if self._thread.is_alive():
+                self._thread.join()  # a late signal would reach the next task
+        if seconds:
+            self._thread = threading.Timer(seconds, signal.pthread_kill, (threading.get_ident(), self._number))
+            self._thread.daemon = True
+            self._thread.start()
+
+
 @functools.lru_cache(maxsize=1)
-def _timers() -> tuple[_Timer, _Timer]:
+def _timers() -> tuple[_Timer | _ThreadTimer, _Timer | _ThreadTimer]:
     faulthandler.register(_KILL_SIGNAL, file=_STDERR, chain=True)  # prints the stack before the signal kills the process
-    return _Timer(_RAISE_SIGNAL), _Timer(_KILL_SIGNAL)
+    timer = _Timer if _REAL_TIME else _ThreadTimer
+    return timer(_RAISE_SIGNAL), timer(_KILL_SIGNAL)
 
 
 class TimeLimits:

@@ -181,6 +181,27 @@ class Tasks(unittest.TestCase):
     def test_time_limits_do_not_use_the_alarm(self):
         self.assertRaises(exceptions.SoftTimeLimitExceeded, shop.uses_alarm.delay().get, TIMEOUT)
 
+    def test_time_limits_without_real_time_signals(self):
+        program = """if True:
+            import signal, threading, time
+            del signal.SIGRTMIN  # as on macOS
+            from elasticcode._celery import _time_limits
+            del _time_limits._Timer
+            _time_limits._KILL_DELAY = 600
+            with _time_limits.TimeLimits(600, 700, print):
+                pass
+            print(threading.active_count())
+            for soft, hard in (0.05, None), (None, 0.05):
+                try:
+                    with _time_limits.TimeLimits(soft, hard, lambda *_: None):
+                        while True:
+                            time.sleep(1)
+                except BaseException as error:
+                    print(type(error).__name__)
+        """
+        printed = subprocess.check_output([sys.executable, "-c", program], cwd=ROOT / "sdk/python", text=True, timeout=TIMEOUT)
+        self.assertEqual(printed.split(), ["1", "SoftTimeLimitExceeded", "HardLimit"])
+
     def test_a_time_limit_of_flow_fails_the_task(self):
         running.node.flowcli("update", "socket", "mail.shop.sleeps", "--timelimit", "1s")
         self.fails_once_at_its_time_limit(lambda: shop.sleeps.apply_async(queue="mail"), "time limit of 1s")
