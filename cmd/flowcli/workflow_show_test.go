@@ -121,7 +121,7 @@ func TestWorkflowStartTimeIsReceiveTime(t *testing.T) {
 	}
 	wants(t, s.run("workflow", "ls", "-i"), 0, f.calls[0].Id+"\n")
 	f.calls[0].Error = &messages.Failure{Type: "ValueError", Path: "1", Call: "0193a1b2-c3d4-7001-8f00-0123456789ab"}
-	complains(t, s.run("task", "result", f.calls[0].Id), 1, "flowcli rerun "+f.calls[0].Id, "task show "+f.calls[0].Error.Call)
+	complains(t, s.run("task", "result", f.calls[0].Id), 1, "flowcli rerun "+f.calls[0].Id, "call show "+f.calls[0].Error.Call)
 }
 
 func TestWorkflowLogsPointToSteps(t *testing.T) {
@@ -184,5 +184,5 @@ func TestSavedWorkflowRoundTrips(t *testing.T) {
 	if got := last[*messages.RunRequest](t, f); got.Socket != "nightly" || len(got.Positional) != 1 || got.Positional[0] != `["a","b"]` {
 		t.Errorf("it was run with %v", got)
 	}
-	complains(t, s.run("workflow", "show", "proc1"), 3, "no workflow has this ID or name", "workflow ls")
+	complains(t, s.run("workflow", "show", "proc1"), 3, "no workflow has this ID or name", "ls workflows")
 }
