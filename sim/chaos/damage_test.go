@@ -172,7 +172,7 @@ func TestDamagedNodeDoesNotStopTheOthers(t *testing.T) {
 	if err := Until(ctx, "the damaged node to stop", func() bool { return victim.PID() == 0 }); err != nil {
 		t.Fatal(err)
 	}
-	if why := lastLine(victim); !strings.Contains(why, "set "+victim.Data+" aside") {
+	if why := lastLine(victim); !strings.Contains(why, "move "+victim.Data+" aside") {
 		t.Errorf("the damaged node says: %s", why)
 	}
 	for id, result := range want {
