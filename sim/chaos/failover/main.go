@@ -179,7 +179,7 @@ func (b *bench) prepare(ctx context.Context, dir string) error {
 	}
 	for _, args := range [][]string{
 		{"spawn", "-g", repository, "-m", sample, "-c", "2"},
-		{"add", "processor", "-n", "sleeper", "-g", repository, "-m", sample, "-c", "1", "--partition", "2"},
+		{"add", "processor", "-n", "sleeper", "-g", repository, "-m", sample, "-c", "1"},
 		{"add", "socket", "-n", sleeper, "-q", sample, "-pn", "sleeper", "-t", "sleep_for"},
 	} {
 		out, err := b.net.CLI(ctx, b.net.Nodes[0].Address(), nil, args...)
