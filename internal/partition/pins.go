@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/outbox"
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/state/processor"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
@@ -47,8 +48,12 @@ func CodeSweeps(view kv.View) (sweeps []CodeSweep) {
 // Command returns the command that completes a sweep, or nil if nothing would change. pins must have
 // the responses of all partitions, each from a linearizable read.
 func (s CodeSweep) Command(pins []*messages.WorkflowPin) *messages.RetainCode {
-	needed := map[int]bool{}
+	needed, mayForget := map[int]bool{}, true
 	for _, pin := range pins {
+		if pin.Socket == "" { // see WorkflowPins
+			mayForget = false
+			continue
+		}
 		i, _ := slices.BinarySearch(s.Query.Ends, pin.Index+1)
 		if plant.On(plant.PinOneShort) {
 			i, _ = slices.BinarySearch(s.Query.Ends, pin.Index)
@@ -59,7 +64,7 @@ func (s CodeSweep) Command(pins []*messages.WorkflowPin) *messages.RetainCode {
 	for i, until := range s.Query.Ends {
 		if needed[i] {
 			c.Pinned = append(c.Pinned, until)
-		} else if i < len(s.history.Archived) && len(c.Forget) < maxForget {
+		} else if mayForget && i < len(s.history.Archived) && len(c.Forget) < maxForget {
 			c.Forget = append(c.Forget, until)
 		}
 	}
@@ -78,8 +83,19 @@ func retainCode(ctx *apply.Context, c *messages.RetainCode) (*messages.Reply, *m
 }
 
 // WorkflowPins returns pins of the partition's open workflows.
+//
+// A step can start another attempt after its workflow has ended, until its cancellation arrives. The
+// cancellation does not name the step's code. So while one is undelivered, the result includes a pin
+// without a socket, which leaves all deletions to a later sweep.
 func WorkflowPins(view kv.View, q *messages.WorkflowPinsQuery) []*messages.WorkflowPin {
-	return workflow.Pins(view, q)
+	pins := workflow.Pins(view, q)
+	cancel, _ := messages.TypeOf(&messages.Cancel{})
+	for m := range outbox.Pending(view) {
+		if m.Command.Type == cancel {
+			return append(pins, &messages.WorkflowPin{})
+		}
+	}
+	return pins
 }
 
 // PinnedCode returns the code of a processor that open calls are pinned to, and the code that

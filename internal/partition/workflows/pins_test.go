@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/outbox"
 	"github.com/elasticcode/flow/internal/partition"
 	. "github.com/elasticcode/flow/internal/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/partition/state/processor"
@@ -106,6 +107,22 @@ func TestWorkflowKeepsItsCodeUntilItEnds(t *testing.T) {
 	if n := w.Kept("w/n/"); n != 0 {
 		t.Errorf("%d pins remain", n)
 	}
+}
+
+func TestSweepKeepsCodeUntilStepsAreCancelled(t *testing.T) {
+	const other = Partition + 1
+	w := newDeployments(t, messages.FeatureLevel)
+	m := WorkflowOf(t, "remote", `{"pipeline": ["do_this"]}`, "1")
+	m.Pinned, m.Parts[len(m.Parts)-1].Partition = 11, uint32(other)
+	w.Do(m)
+	w.deploy(processor.MaxFormer + 1)
+	w.Cancel("remote")
+	w.sweep()
+	w.wantStored(1)
+
+	w.Do(&messages.Delivered{To: uint32(other), Seq: outbox.Last(w.State, other)})
+	w.sweep()
+	w.wantStored(0)
 }
 
 func TestDeletedVersionIsNotConfusedWithAnArchivedOne(t *testing.T) {
