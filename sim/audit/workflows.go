@@ -77,7 +77,13 @@ func withReused(c *messages.Call, steps map[messages.CallID]map[string][]*messag
 	if c.Step.GetAnswers() && c.Rerun != nil {
 		maps.Copy(all, steps[messages.CallIDFrom(c.Rerun.Of)])
 	}
-	maps.Copy(all, steps[messages.CallIDFrom(c.Id)])
+	for key, own := range steps[messages.CallIDFrom(c.Id)] {
+		// A handled failure can have the same socket and arguments as another step of the tree.
+		failures := slices.DeleteFunc(slices.Clone(all[key]), func(old *messages.Call) bool {
+			return old.State == messages.CallState_FINISHED || slices.ContainsFunc(own, func(s *messages.Call) bool { return s.Step.Path == old.Step.Path })
+		})
+		all[key] = slices.Concat(own, failures)
+	}
 	return all
 }
 
