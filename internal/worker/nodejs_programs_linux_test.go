@@ -66,11 +66,33 @@ from elasticcode import RemoteError, Socket, continue_as_new, durable, event, sl
 
 step = Socket("app.step")
 
-async def _run(program, log, branch):
+class _Children:
+    """Node.js throws a cancellation only when all awaited children have ended. This delays cleanup likewise."""
+
+    def __init__(self):
+        self.awaited, self.ended = 0, asyncio.Event()
+
+    async def result(self, child):
+        self.awaited += 1
+        try:
+            return await child
+        except asyncio.CancelledError:
+            if self.awaited == 1:
+                self.ended.set()
+            raise
+        finally:
+            self.awaited -= 1
+
+    async def join(self):
+        if not self.awaited:
+            self.ended.set()
+        await self.ended.wait()
+
+async def _run(program, log, branch, children):
     op, *args = program
     try:
         if op == "call":
-            log.append(await step.submit(args[0], log, branch=branch, odd={"\uffff": 2**70, "\U0001f600": "é\n\x7f\x01", "10": 0.25, "9": None}))
+            log.append(await children.result(step.submit(args[0], log, branch=branch, odd={"\uffff": 2**70, "\U0001f600": "é\n\x7f\x01", "10": 0.25, "9": None})))
         elif op == "fire":
             for _ in range(args[0]):
                 step.submit(branch)
@@ -82,20 +104,23 @@ async def _run(program, log, branch):
             log.append(round(this_call().now().timestamp() * 1000))
         elif op == "seq":
             for inner in args:
-                await _run(inner, log, branch)
+                await _run(inner, log, branch, children)
         elif op == "guard":
             try:
-                await _run(args[0], log, branch)
+                await _run(args[0], log, branch, children)
+            except asyncio.CancelledError:
+                await children.join()
+                raise
             finally:
-                await _run(args[1], log, branch)
+                await _run(args[1], log, branch, children)
         elif op == "timeout":
             child = step.submit(branch, log)
             await sleep(args[0] / 1000)
             child.cancel()
-            log.append(await child)
+            log.append(await children.result(child))
         else:
             logs = [[] for _ in args]
-            await asyncio.gather(*(_run(inner, logs[i], f"{branch}{i}") for i, inner in enumerate(args)), return_exceptions=True)
+            await asyncio.gather(*(_run(inner, logs[i], f"{branch}{i}", children) for i, inner in enumerate(args)), return_exceptions=True)
             log.append(logs)
     except RemoteError as error:
         log.append(error.type)
@@ -103,7 +128,7 @@ async def _run(program, log, branch):
 @durable
 async def interpret(programs):
     log = [int(this_call().random() * 2**53), str(this_call().uuid()), this_call().key]
-    await _run(programs[0], log, "")
+    await _run(programs[0], log, "", _Children())
     return continue_as_new(programs[1:]) if programs[1:] else log
 `
 
