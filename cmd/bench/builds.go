@@ -29,6 +29,7 @@ func (c costs) totalCPU() float64 { return c.CPU + c.Workers + c.Own }
 type buildLoad struct {
 	what    string
 	latency bool // compare the median latency, instead of the rate
+	rounds  int  // 0 means buildRounds
 	run     func(ctx context.Context, b build) (Figure, error)
 }
 
@@ -54,7 +55,7 @@ func compareBuilds(ctx context.Context, o options, dir string, n int, deploy fun
 		builds = append(builds, build{w, side.sdk})
 	}
 	for _, l := range loads {
-		rounds := make([][]costs, buildRounds)
+		rounds := make([][]costs, cmp.Or(l.rounds, buildRounds))
 		for round := range rounds {
 			rounds[round] = make([]costs, len(builds))
 			for turn := range builds {
@@ -92,7 +93,18 @@ func (l buildLoad) report(nodes int, rounds [][]costs, r *Report) {
 	if len(median) > 1 {
 		r.addResource(nodes, l.what, 100*rank(median), "% of the baseline's "+measure)
 		r.addResource(nodes, l.what, 100*median[0].totalCPU()/median[1].totalCPU(), "% of the baseline's CPU time")
+		r.addResource(nodes, l.what, 100*medianNodeCPU(rounds), "% of the baseline's node CPU time")
 	}
+}
+
+// medianNodeCPU returns the median ratio of two builds' node CPU time.
+func medianNodeCPU(rounds [][]costs) float64 {
+	var ratios []float64
+	for _, round := range rounds {
+		ratios = append(ratios, round[0].CPU/max(round[1].CPU, 1))
+	}
+	slices.Sort(ratios)
+	return ratios[len(ratios)/2]
 }
 
 // costsOf runs a load, and adds the CPU time of the nodes and workers and the number of log entries.

@@ -27,6 +27,7 @@ const (
 
 	actorIDs        = 10_000
 	durableInFlight = 256
+	statefulKept    = 100_000
 	pollEvery       = 50 * time.Millisecond
 )
 
@@ -49,9 +50,9 @@ func (w *network) deployStateful(ctx context.Context, dir string) error {
 	}
 	objects := []*messages.Object{{Kind: messages.Kind_KIND_PROCESSOR, Name: "stateful", Enabled: true, RequestedStatus: "running",
 		Spec: &messages.Object_Processor{Processor: &messages.Processor{Gitrepo: repository, Module: "stateful", Concurrency: slots}}}}
-	for _, s := range [][2]string{{socketSame, "same"}, {socketOrdered, "same"}, {socketCounter, "Counter.add"}, {socketAhead, "Counter.add"}, {socketThreeSteps, "three_steps"}, {socketNap, "nap"}, {socketManySteps, "many_steps"}} {
+	for _, s := range [][2]string{{socketSame, "same"}, {socketOrdered, "same"}, {socketCounter, "Counter.add"}, {socketThreeSteps, "three_steps"}, {socketNap, "nap"}, {socketManySteps, "many_steps"}} {
 		// Few ended calls are retained, so that an idle actor is measured without the call that created it.
-		socket := &messages.Socket{Processor: "stateful", Queue: "bench", Function: s[1], Ordered: s[0] == socketOrdered, RunAhead: s[0] == socketAhead, KeepCalls: 100_000}
+		socket := &messages.Socket{Processor: "stateful", Queue: "bench", Function: s[1], Ordered: s[0] == socketOrdered, KeepCalls: statefulKept}
 		objects = append(objects, &messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: s[0], Enabled: true, Spec: &messages.Object_Socket{Socket: socket}})
 	}
 	for _, object := range objects {
@@ -83,6 +84,11 @@ func durableLoads(ctx context.Context, o options, dir string, r *Report) error {
 		return err
 	}
 	defer w.Close()
+	// deployStateful omits this socket, because earlier builds reject it.
+	ahead := &messages.Socket{Processor: "stateful", Queue: "bench", Function: "Counter.add", RunAhead: true, KeepCalls: statefulKept}
+	if _, err := w.clients[0].Create(ctx, &messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: socketAhead, Enabled: true, Spec: &messages.Object_Socket{Socket: ahead}}); err != nil {
+		return err
+	}
 	type load struct {
 		what, socket, workflow string
 		ids                    int

@@ -16,7 +16,7 @@ func otherModule(ctx context.Context, o options, dir string, r *Report) error {
 		return nil
 	}
 	load := func(what, socket string) buildLoad {
-		return buildLoad{what, true, func(ctx context.Context, b build) (Figure, error) {
+		return buildLoad{what: what, latency: true, run: func(ctx context.Context, b build) (Figure, error) {
 			return closedLoop(ctx, 1, o.each/buildRounds, 1, func(ctx context.Context, _ int) error {
 				return b.finishes(ctx, &messages.RunRequest{Socket: socket}, 1)
 			}), nil
