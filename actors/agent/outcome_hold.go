@@ -5,16 +5,22 @@ import (
 	"time"
 )
 
-// A log entry costs far more than a short method. While a slot has more such calls to run, its outcomes
-// wait for each other, so that they share an entry.
+// A log entry costs far more than a short method or turn. While a slot has more such calls to run, its
+// outcomes wait for each other, so that they share an entry.
 const (
 	maxHold      = 3 * time.Millisecond
-	methodsBatch = 32 // methods that a worker receives together, and outcomes that end a hold
+	methodsBatch = 32 // calls that a worker receives together, and outcomes that end a hold
 )
 
 // holdsOutcome reports whether the outcome of a call that has just left the queue may wait for the next.
 func (s *slot) holdsOutcome(l *lease) bool {
-	return l.isPlainMethod() && len(s.queue) > 0 && s.queue[0].isPlainMethod() && s.measured.average < pipelined
+	return len(s.queue) > 0 && s.isBatched(l) && s.isBatched(s.queue[0])
+}
+
+// isBatched reports whether a call is a short method, or a short call on a slot that runs durable
+// functions. Their turns alternate with their children, so batches of turns alone would stay small.
+func (s *slot) isBatched(l *lease) bool {
+	return s.measured.average < pipelined && (l.isPlainMethod() || s.measured.durable > 0)
 }
 
 func (l *lease) isPlainMethod() bool { return l.start.Kind.Method() && !l.start.Kind.Durable() }

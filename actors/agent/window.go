@@ -16,6 +16,10 @@ const (
 	maxBehind = 63                     // calls of it: enough that a short one is always there to run
 )
 
+// durablePrefetch replaces prefetch on a slot that runs short turns. If that slot's window is full, a
+// turn goes to another slot, which must replay the call.
+const durablePrefetch = tooLong
+
 // maxCommit limits the commit time that a window covers, so that an election does not dominate it.
 const maxCommit = 100 * time.Millisecond
 
@@ -29,10 +33,18 @@ type window struct {
 	average time.Duration // 0: nothing measured yet
 	bytes   int           // of a call's arguments, on average
 	commit  time.Duration // how long the partition takes to commit outcomes
+	durable int           // positive if one of the last MaxWindow leases was a turn or a step
 }
 
 // weigh takes the bytes of one call's arguments into account.
 func (w *window) weigh(bytes int) { w.bytes += (bytes - w.bytes) / 8 }
+
+// noteLease records whether a new lease needs the coroutine of a durable call.
+func (w *window) noteLease(durable bool) {
+	if w.durable = max(w.durable-1, 0); durable {
+		w.durable = messages.MaxWindow
+	}
+}
 
 // room is how many calls' arguments fit.
 func (w *window) room() uint32 {
@@ -60,7 +72,11 @@ func (w *window) size() uint32 {
 	}
 	// A completed call keeps its lease while its outcome waits for the previous command, and then
 	// for its own. The window covers that time too, or the worker would be idle during it.
-	return min(uint32((prefetch+w.roundTrip())/w.average), w.room())
+	work := prefetch
+	if w.durable > 0 && w.average < pipelined {
+		work = durablePrefetch
+	}
+	return min(uint32((work+w.roundTrip())/w.average), w.room())
 }
 
 // shortCall returns the longest average duration at which calls are prefetched. It grows with the
