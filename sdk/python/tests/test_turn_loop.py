@@ -1,19 +1,35 @@
 """Tests the event loop of durable functions on its own."""
 
 import asyncio
+import contextlib
 import contextvars
 import gc
 import sys
 import unittest
+import weakref
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from elasticcode._durable._replay import VERSION  # noqa: E402
+from elasticcode._durable._replay import VERSION, Execution, Program  # noqa: E402
 from elasticcode._durable._turn_loop import TurnLoop  # noqa: E402
 
 
 class Discard(unittest.TestCase):
+    def test_finished_execution_is_freed_without_the_garbage_collector(self) -> None:
+        async def function() -> None:
+            pass
+
+        gc.disable()
+        self.addCleanup(gc.enable)
+        program = Program(function, __file__, lambda: ([], {}, None), lambda *_: b"null", lambda _: [], contextlib.nullcontext)
+        execution = Execution(program, "0" * 32, VERSION)
+        self.assertEqual(execution.run({"number": 1, "time": 1}).state, "finished")
+        execution.discard()
+        reference = weakref.ref(execution)
+        del execution
+        self.assertIsNone(reference())
+
     def test_coroutines_that_never_started_are_freed_without_the_garbage_collector(self):
         async def compensate():
             pass

@@ -19,6 +19,7 @@ class Cache:
     def __init__(self, dropped: Callable[[Any], object] = lambda _: None):
         self.entries: OrderedDict[Hashable, tuple[Any, int, float]] = OrderedDict()
         self.size, self.dropped = 0, dropped
+        self.expiry = 0.0  # no value has been idle for too long before this time
 
     def take(self, key: Hashable) -> Any:
         """Removes and returns a value, or None."""
@@ -39,9 +40,10 @@ class Cache:
         if key in self.entries:
             self.dropped(self.take(key))
         now = monotonic()
-        while self.entries:
+        while (now >= self.expiry or self.size + size > MAX_BYTES) and self.entries:
             oldest = next(iter(self.entries))
-            if self.size + size <= MAX_BYTES and now - self.entries[oldest][2] < MAX_IDLE:
+            self.expiry = self.entries[oldest][2] + MAX_IDLE
+            if self.size + size <= MAX_BYTES and now < self.expiry:
                 break
             self.dropped(self.take(oldest))
         self.entries[key] = value, size, now

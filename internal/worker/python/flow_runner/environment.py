@@ -30,6 +30,7 @@ class CallEnvironment:
 
     IDS = struct.Struct("36s15s36s")  # the two ids that change with each call, and the bytes between them
     TEXT = struct.Struct("255s")  # names are shorter
+    OTHERS = struct.Struct("255s13s255s")  # the attempt and the socket, and the bytes between them
 
     def __init__(self) -> None:
         import ctypes
@@ -44,6 +45,7 @@ class CallEnvironment:
         self.memory = bytearray().join(name + b"=" + bytes(width + 1) for name, width in zip(NAMES, widths))
         self.start = {name: self.memory.index(name + b"=") for name in NAMES}
         self.write_ids = functools.partial(self.IDS.pack_into, self.memory, len(b"FLOW_CALL="))
+        self.write_others = functools.partial(self.OTHERS.pack_into, self.memory, self.start[b"FLOW_ATTEMPT"] + len(b"FLOW_ATTEMPT="))
         self.pinned = ctypes.c_char.from_buffer(self.memory)  # prevents the buffer from moving
         self.variables = [ctypes.c_void_p(ctypes.addressof(self.pinned) + start) for start in self.start.values()]
         self.putenv = ctypes.CDLL(None).putenv
@@ -68,13 +70,13 @@ class CallEnvironment:
         copy[b"FLOW_TRACKING"] = tracking
 
     def show_others(self, attempt: bytes, socket: bytes) -> None:
-        for name in self.traced:
-            self.copy.pop(name, None)
-        socket, self.traced = split_trace(socket)
-        self.copy.update(self.traced)
+        if self.traced or 0 in socket:
+            for name in self.traced:
+                self.copy.pop(name, None)
+            socket, self.traced = split_trace(socket)
+            self.copy.update(self.traced)
         self.others = {b"FLOW_ATTEMPT": attempt, b"FLOW_SOCKET": socket}
-        for name, value in self.others.items():
-            self.TEXT.pack_into(self.memory, self.start[name] + len(name) + 1, value)
+        self.write_others(attempt, b"\0FLOW_SOCKET=", socket)
         self.copy.update(self.others)
 
 

@@ -24,6 +24,9 @@ class Instances:
 
     def take(self, actor: Hashable, tag: str, readonly: bool) -> Any:
         """Removes and returns the activation with a tag, or None."""
+        if not readonly and (actor, True) not in self.cache.entries:
+            first = self.cache.take((actor, False))
+            return first[0] if first is not None and first[1] == tag else None
         first, second = self.cache.peek((actor, False)), self.cache.take((actor, True))
         if first is not None and (first[1] == tag or not readonly):
             self.cache.take((actor, False))

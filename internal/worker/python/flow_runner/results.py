@@ -10,7 +10,7 @@ import flow_runner
 from .bundled._values import _edition
 from .bundled._values._rejection import Rejected as BadResult
 from .bundled._values._tags import float_tag, is_a
-from .bundled._values._writer import Unwritable, Writer
+from .bundled._values._writer import SURE, Unwritable, Writer, reusable_encoder
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 OUTPUTS = ("result", "plugs", "output")  # of a function; state, checkpoints and items go through a Draft
 LARGE = 1 << 20  # bytes of an array or table from which JSON is noticeably slow
 HINTS: set[str] = set()  # that this worker has printed
+KEY_TYPES = frozenset((str,))
+encode_flat = reusable_encoder(ensure_ascii=False)
 
 
 def encode_float(value: float) -> str:
@@ -61,6 +63,8 @@ class Results:
         try:
             if plain is not None:
                 text = plain(value)
+            elif what == "state" and type(value) is dict and SURE.issuperset(map(type, value.values())) and KEY_TYPES.issuperset(map(type, value)):
+                text = encode_flat(value)  # all editions write it alike
             else:
                 writer = ResultWriter(self, what, binary, durable)
                 writer.blobs = blobs

@@ -95,6 +95,8 @@ class Aliases:
     def update(self, state: dict[str, Any], has_blobs: bool) -> None:
         """Is called after a method. Raises Rejected if one of its writes would be lost."""
         aliases = find(self._instance, state)
+        if not (aliases or self.kept or self._replaced):
+            return
         self.kept = {name: state[name] for name in aliases if not has_blobs or self._json(state[name])}
         for name, (alias, value, data) in [*self._replaced.items()]:
             if (now := self._json(value)) == data:

@@ -9,6 +9,7 @@ if TYPE_CHECKING:
     from typing import Callable
 
 _SAFE_DEPTH = 40
+SHALLOW_BYTES = 2 * _SAFE_DEPTH  # JSON up to this size cannot be too deep
 _MARGIN = 20  # frames by which the next call's stack may be deeper than this one's
 _SQUARE = bytes.maketrans(b"{}", b"[]")
 _OTHERS = bytes(set(range(256)) - set(b'[]{}"'))
@@ -16,7 +17,7 @@ _OTHERS = bytes(set(range(256)) - set(b'[]{}"'))
 
 def check_depth(data: bytes, load: Callable[[], object], what: str = "state") -> None:
     """Calls load if a state's JSON is deep, and raises Rejected if the stack overflows."""
-    if len(data) <= 2 * _SAFE_DEPTH:
+    if len(data) <= SHALLOW_BYTES:
         return
     marks = data.replace(b"\\\\", b"").replace(b'\\"', b"").translate(_SQUARE, _OTHERS).replace(b'""', b"")
     brackets = b"".join(marks.split(b'"')[::2])  # without those in strings

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import traceback
-from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from ._program import Program
@@ -13,7 +12,7 @@ from ._transaction import Request
 from ._turn_loop import Stall, TurnLoop
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Mapping
     from types import FrameType
 
     Json = Mapping[str, Any]
@@ -30,14 +29,14 @@ class Position:
 
     def line(self) -> str:
         """Returns the innermost line of user code at which the function waits, or at which it raised."""
-        frames: list[tuple[FrameType, int]] = []
+        if self.loop.tasks:
+            for frame in _awaiting(next(iter(self.loop.tasks)))[::-1]:  # the main task, or the oldest one that has outlived it
+                if name := self.loop.user_file(frame):
+                    return f"{name}:{frame.f_lineno}"
         if self.error is not None:
-            frames = list(traceback.walk_tb(self.error.__traceback__))
-        for task in islice(self.loop.tasks, 1):  # the main task, or the oldest one that has outlived it
-            frames += [(frame, frame.f_lineno) for frame in _awaiting(task)]
-        for frame, number in reversed(frames):
-            if name := self.loop.user_file(frame):
-                return f"{name}:{number}"
+            for frame, number in reversed(list(traceback.walk_tb(self.error.__traceback__))):
+                if name := self.loop.user_file(frame):
+                    return f"{name}:{number}"
         return ""
 
     def check_locks(self) -> None:
@@ -78,12 +77,14 @@ class Position:
         return self.mismatch(self.line() or recorded.get("line", ""), f"{was} is recorded, but was not requested")
 
 
-def _awaiting(task: asyncio.Task[Any]) -> Iterator[FrameType]:
-    """Yields the frames of a suspended task, outermost first."""
+def _awaiting(task: asyncio.Task[Any]) -> list[FrameType]:
+    """Returns the frames of a suspended task, outermost first."""
+    frames = []
     awaited: Any = task.get_coro()
     while (frame := getattr(awaited, "cr_frame", None)) is not None:
-        yield frame
+        frames.append(frame)
         awaited = awaited.cr_await
+    return frames
 
 
 def _label(request: Json) -> str:

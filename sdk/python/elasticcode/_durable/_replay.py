@@ -10,8 +10,9 @@ import json
 import sys
 from collections import Counter, deque
 from collections.abc import Coroutine
-from contextvars import copy_context
+from contextvars import Context, copy_context
 from itertools import islice
+from operator import methodcaller
 from typing import TYPE_CHECKING, Any
 
 from . import _audit, _patches
@@ -38,6 +39,7 @@ _MAX_TURN_BYTES = 256 << 10  # of the arguments that one turn sends
 _MAX_AWAITS = 256
 _MAX_WAITS = 32  # MaxWaits of package messages
 _FULL_REPLAYS = 64  # turns after which a check continues its last replay, so that long calls take linear time
+_is_done = methodcaller("done")
 
 _patches.install()
 
@@ -72,7 +74,7 @@ class Execution(Operations):
         if self._items:
             members.append(f'"items":[{",".join(self._items)}]')
             self._items.clear()
-        self._sent = self._take()
+        self._sent = self._take() if self._unsent else []
         if self._sent:
             members.append(f'"requests":[{",".join(map(Request.json, self._sent))}]')
         if self._unsent:
@@ -83,7 +85,7 @@ class Execution(Operations):
             members.append(f'"deadline":{deadline}')
         elif not (self._sent or self._open or self._waits):
             self._position().check_locks()
-        if waits := self._unanswered():
+        if self._waits and (waits := self._unanswered()):
             members.append(f'"awaits":[{",".join(map(wait_json, islice(waits.values(), _MAX_AWAITS)))}]')
         if awaited := self._awaited():
             members.append('"waits":' + dumps(awaited))
@@ -124,6 +126,7 @@ class Execution(Operations):
                 self._error = None  # freeing its frames can print warnings
         self._main = self._value = self._error = None
         self._closures.clear()
+        self._initial = Context()  # it referred to this object, and cycles wait for the garbage collector
 
     def _advance(self, turn: Json) -> None:
         loop = self.loop
@@ -144,7 +147,7 @@ class Execution(Operations):
                     self._initial = context.copy()
                     self._main = context.run(loop.create_task, self._call())
                     self._settle()
-                while self._next(turn):
+                while (self._inputs or self._deadline()) and self._next(turn):
                     self._settle()
         except Stall as stall:
             raise Stall(stall.type, f"turn {self.number}, {stall}") from None
@@ -282,7 +285,7 @@ class Execution(Operations):
         numbers: list[int] = []
         abandoned = []
         for request in self._watched:
-            if all(future.done() for future in request.waiters):
+            if all(map(_is_done, request.waiters)):
                 abandoned.append(request)
             elif request.number:
                 numbers.append(request.number)
@@ -304,7 +307,7 @@ class Execution(Operations):
             self._number(request, self._last_request + 1)
             if request.cancels is not None:
                 request.fields["of"] = request.cancels.number
-            elif not all(future.done() for future in request.waiters):
+            elif not all(map(_is_done, request.waiters)):
                 request.fields["awaited"] = True
             taken.append(request)
         return taken
@@ -317,7 +320,7 @@ class Execution(Operations):
     def _end(self, members: list[str]) -> Ending:
         if self._unseen:
             members.append('"orphans":' + dumps(sorted(self._unseen)))
-        if unread := sorted(received["number"] for inputs in (*self._unread.values(), self._inputs) for received in inputs):
+        if (self._unread or self._inputs) and (unread := sorted(received["number"] for inputs in (*self._unread.values(), self._inputs) for received in inputs)):
             members.append('"unread":' + dumps(unread))
         error = self._error
         if error is None:

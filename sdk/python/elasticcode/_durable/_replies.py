@@ -57,9 +57,11 @@ class Replies:
 
     def members(self) -> list[str]:
         """Returns the member of the changes frame, if there are replies."""
+        if not self._made:
+            return []
         replies = [f'{{"ask":"{ask}",{self._outcome(outcome)}}}' for ask, outcome in self._made]
         self.clear()
-        return [f'"replies":[{",".join(replies)}]'] if replies else []
+        return [f'"replies":[{",".join(replies)}]']
 
     def _outcome(self, outcome: str | BaseException) -> str:
         if isinstance(outcome, str):

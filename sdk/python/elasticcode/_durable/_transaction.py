@@ -5,14 +5,14 @@ docs/internals/worker-protocol.md specifies their JSON. See _scope for the rules
 
 from __future__ import annotations
 
-import json
 from time import perf_counter_ns
 
 from .._values import _edition
 from .._values._rejection import Rejected as Rejected
+from .._values._writer import reusable_encoder
 from ._aliases import Aliases
 from ._class_defaults import ClassDefaults
-from ._depth import check_depth
+from ._depth import SHALLOW_BYTES, check_depth
 from ._draft import MAX_STATE, Draft
 from ._writes import Writes, declared_maps
 
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 MAX_REQUESTS = 256  # of a turn or a plain method
 MAX_VALUE = 64 << 20  # bytes
 
-dumps = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
+dumps = reusable_encoder(ensure_ascii=True)
 
 
 def size_of(text: str) -> int:
@@ -150,7 +150,7 @@ class Transaction:
     def actor_changes(self, state: bytes | None) -> list[str]:
         """Returns the members of the changes frame that concern the actor."""
         members = ['"delete_state":true'] if self.deleted else [] if state is None else ['"state":' + state.decode()]
-        if self.writes is not None and not self.deleted:
+        if self.writes is not None and self.writes.is_used and not self.deleted:
             members += self.writes.members(state is not None)
         if self.reminders:
             members.append('"reminders":' + dumps(list(self.reminders.values())))
@@ -225,7 +225,8 @@ class Activation:
     def begin(self, transaction: Transaction, state: dict[str, Any] | None, maps: Sequence[dict[str, Any]], read: Read | None) -> None:
         """Lets a method use stored maps and notify. It precedes load(). The arguments are those of Writes."""
         self._writes = transaction.writes = Writes(self._maps, state, maps, read)
-        self._writes.check_not_maps(self.instance)
+        if maps:
+            self._writes.check_not_maps(self.instance)
 
     def load(self, stored: dict[str, Any] | None, known: bool = False, originals: Originals | None = None) -> None:
         """Replaces the public attributes with the stored state, and with the constructor's values for the rest.
@@ -248,7 +249,8 @@ class Activation:
         for name, value in stored.items():
             if name[:1] != "_":
                 attributes[name] = self._aliases.kept.get(name, value)
-        self._class_defaults.add(attributes)
+        if self._class_defaults.names:
+            self._class_defaults.add(attributes)
         if not known or self._has_blobs:  # the node has replaced the URLs of new blobs
             draft = Draft(self._encode, self._public(), "state", originals)
             if draft.contents and originals is None:  # only Originals can detect a change of these
@@ -271,10 +273,10 @@ class Activation:
         self._has_blobs = draft.has_stored_blobs()
         unchanged = draft.data == self.state and not (initial and self._has_initial and len(draft.data) <= MAX_STATE)
         writes, self._writes = self._writes, None
-        if writes is not None and writes.finish(self.instance):
+        if writes is not None and writes.is_used and writes.finish(self.instance):
             unchanged = False
         self._aliases.update(public, self._has_blobs)
-        if not unchanged:
+        if not unchanged and len(draft.data) > SHALLOW_BYTES:
             check_depth(draft.data, lambda: draft.load() if self._declared is None else self._declared.read(draft.load(), self._durable))
         self.state, state = draft.data, None if unchanged else draft.send(self._store)
         if self._has_blobs:  # an idle instance must not use their memory

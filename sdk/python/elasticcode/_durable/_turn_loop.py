@@ -247,8 +247,9 @@ class TurnLoop(_Loop):
     def line(self) -> str:
         """Returns the innermost line of user code in the running task, as FILE:LINE, or ""."""
         frame: FrameType | None = sys._getframe(1)
-        while frame is not None and frame.f_code is not _SETTLE:
-            if not _is_own(frame) and (name := self.user_file(frame)):
+        while frame is not None and (code := frame.f_code) is not _SETTLE:
+            path = code.co_filename
+            if (_user_files.get(path) != "" or path == self._file) and (name := self.user_file(frame)) and not _is_own(frame):
                 return f"{name}:{frame.f_lineno}"
             frame = frame.f_back
         return ""

@@ -41,6 +41,7 @@ class Writes:
         self._written: dict[str, list[tuple[str, int]]] = {}
         self.notifications: list[bytes] = []
         self._size = 0
+        self.is_used = bool(declared or stored)  # otherwise finish() and members() have nothing to do
         if declared and state:
             check_not_attributes(declared, state)
 
@@ -63,6 +64,7 @@ class Writes:
     def notify(self, value: Any) -> None:
         from ._entries import check_totals, encode
 
+        self.is_used = True
         self.notifications.append(data := encode(value, "the notification"))
         self._size += len(data)
         check_totals(len(self.notifications), self._size)

@@ -44,6 +44,14 @@ def compact(value: Any, default: Callable[[Any], Any], allow_nan: bool = False) 
     return "".join(_make_encoder({}, default, _quote, None, ":", ",", False, False, allow_nan)(value, 0))
 
 
+def reusable_encoder(ensure_ascii: bool) -> Callable[[Any], str]:
+    """Returns a faster form of compact() for values that have only JSON types and no cycles."""
+    if _make_encoder is None:
+        return json.JSONEncoder(ensure_ascii=ensure_ascii, separators=(",", ":"), check_circular=False).encode
+    encode = _make_encoder(None, not_json, json.encoder.encode_basestring_ascii if ensure_ascii else _quote, None, ":", ",", False, False, True)
+    return lambda value: "".join(encode(value, 0))
+
+
 def not_json(value: Any) -> NoReturn:
     raise TypeError(f"Object of type {type(value).__name__} is not JSON serializable")
 
