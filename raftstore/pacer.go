@@ -8,7 +8,7 @@ import (
 
 const (
 	busyCommands = 4                     // average commands in an entry from which a log counts as busy
-	fillCommands = 64                    // commands with which an entry waits no longer
+	fillCommands = 64                    // an entry with this many commands does not wait
 	fillAppends  = 8                     // an entry waits at most as long as this many appends take
 	maxFill      = 20 * time.Millisecond // and never longer than this
 )
