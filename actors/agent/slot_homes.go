@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -16,13 +17,25 @@ import (
 // A read-only call cannot use an instance that is newer than the call's state. The slot releases such a
 // call together with the write, and the partition leases it again with the committed state.
 
+// maxWrites covers the writes that are not committed yet, and those of the last commit.
+const maxWrites = 2 * messages.MaxWindow
+
 // homeOverdue is the message that a slot sends itself when a call may have waited for too long.
 type homeOverdue struct{}
 
-// stateWrite is an attempt that has changed an actor's state.
+// stateWrite is an attempt that has changed an actor's state. The slot keeps it beyond its commit,
+// because an earlier lease can arrive after the commit's reply.
 type stateWrite struct {
 	attempt
-	start *messages.Start
+	actor    actorName
+	replaced string            // the tag of the previous state
+	released []messages.CallID // the readers of that state that arrived after the attempt had ended
+}
+
+type actorName struct{ class, id string }
+
+func actorOf(s *messages.Start) actorName {
+	return actorName{s.Function[:strings.LastIndexByte(s.Function, '.')+1], s.ActorId}
 }
 
 func (l *lease) isHomeReader() bool {
@@ -34,10 +47,7 @@ func (l *lease) writesTo(reader *lease) bool {
 	return l.start.Kind == messages.FunctionKind_FUNCTION_METHOD && sameActor(l.start, reader.start)
 }
 
-func sameActor(a, b *messages.Start) bool {
-	class := func(s *messages.Start) string { return s.Function[:strings.LastIndexByte(s.Function, '.')+1] }
-	return a.ActorId == b.ActorId && class(a) == class(b)
-}
+func sameActor(a, b *messages.Start) bool { return actorOf(a) == actorOf(b) }
 
 // arriveHome starts the wait of the lease at a position of the queue. A reader overtakes the writer
 // that starts from the same state.
@@ -47,12 +57,7 @@ func (s *slot) arriveHome(at int) {
 	if !l.isHomeReader() {
 		return
 	}
-	s.forgetCommittedWrites()
-	for _, w := range s.writes {
-		if sameActor(w.start, l.start) {
-			l.outdated = l.start.StateTag != messages.StateTag(w.call, w.number)
-		}
-	}
+	l.outdated = s.hasReplacedState(l)
 	waiting := s.queue[s.fed : at+1]
 	if i := slices.IndexFunc(waiting, func(w *lease) bool { return w.writesTo(l) && w.start.After == "" && !w.fetching }); i >= 0 {
 		copy(waiting[i+1:], waiting[i:])
@@ -60,20 +65,35 @@ func (s *slot) arriveHome(at int) {
 	}
 }
 
-// wrote marks the readers whose state a method has replaced.
-func (s *slot) wrote(l *lease) {
-	s.forgetCommittedWrites()
-	s.writes = append(s.writes, stateWrite{l.attempt, l.start})
+// hasReplacedState reports whether a write on this slot has replaced the state of a reader that arrives.
+func (s *slot) hasReplacedState(reader *lease) bool {
+	name := actorOf(reader.start)
+	for _, w := range slices.Backward(s.writes) {
+		switch {
+		case w.replaced != reader.start.StateTag || w.actor != name:
+		case s.ledger.holds(w.attempt):
+			return true
+		case slices.Contains(w.released, reader.call): // it returned with the same state, so the write did not commit
+			s.writes = slices.DeleteFunc(s.writes, func(o *stateWrite) bool { return o.replaced == w.replaced && o.actor == name })
+			return false
+		default:
+			w.released = append(w.released, reader.call)
+			return true
+		}
+	}
+	return false
+}
+
+// wrote records a method's write, and marks the readers whose state it has replaced.
+func (s *slot) wrote(l *lease, changes *messages.Changes) {
+	if len(s.writes) == maxWrites {
+		s.writes = s.writes[1:]
+	}
+	s.writes = append(s.writes, &stateWrite{attempt: l.attempt, actor: actorOf(l.start), replaced: cmp.Or(changes.GetBase(), l.start.StateTag)})
 	for _, reader := range s.queue[s.fed:] {
 		if reader.isHomeReader() && l.writesTo(reader) {
 			reader.outdated = true
 		}
-	}
-}
-
-func (s *slot) forgetCommittedWrites() {
-	for len(s.writes) > 0 && !s.ledger.holds(s.writes[0].attempt) {
-		s.writes[0], s.writes = stateWrite{}, s.writes[1:]
 	}
 }
 
