@@ -26,6 +26,7 @@ type disk struct {
 type inode struct {
 	number  wsys.Inode
 	dir     bool
+	created int64
 	data    []byte
 	pending []change // since the last sync, oldest first
 	aging
@@ -45,7 +46,7 @@ func newDisk() *disk {
 
 func (d *disk) add(name string, dir bool) *inode {
 	d.last++
-	i := &inode{number: d.last, dir: dir, aging: aging{since: d.now()}}
+	i := &inode{number: d.last, dir: dir, created: d.now(), aging: aging{since: d.now()}}
 	d.inodes[name] = i
 	return i
 }

@@ -1,7 +1,9 @@
 package sim
 
 import (
+	"fmt"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,14 +39,40 @@ func loseNodes(w *World, e Event) {
 		}
 		s.names = append(s.names, m.name)
 		s.disks = append(s.disks, m.disk.afterPowerCut(rng))
-		s.applied = append(s.applied, w.history.appliedBy(m.name))
+		s.applied = append(s.applied, w.history.appliedBy(m.name, 0))
 	}
 	for group := range w.logs {
-		if !slices.ContainsFunc(s.applied, func(a map[messages.GroupID]uint64) bool { return a[group] > 0 }) {
+		if !slices.ContainsFunc(s.applied, func(a map[messages.GroupID]uint64) bool { return a[group] > 0 }) || w.hasMovedFrom(group, s.names) {
 			return // none of them has a replica
 		}
 	}
 	w.survivors = append(w.survivors, s)
+}
+
+// hasMovedFrom reports whether the named machines have given their replicas of a group to a quorum of
+// others. A replica that has returned counts once it has applied an entry.
+func (w *World) hasMovedFrom(group messages.GroupID, names []string) bool {
+	others := 0
+	for _, m := range w.machines {
+		switch replica := m.disk.replicaOf(group); {
+		case replica == nil:
+		case !slices.Contains(names, m.name):
+			others++
+		case w.history.appliedBy(m.name, replica.created-epoch)[group] > 0:
+			return false
+		}
+	}
+	return others > leastVoters/2
+}
+
+// replicaOf returns the directory of a group's newest replica, or nil.
+func (d *disk) replicaOf(group messages.GroupID) (newest *inode) {
+	for name, i := range d.inodes {
+		if ok, _ := path.Match(fmt.Sprintf("data/groups/%d-*[0-9]", group), name); ok && (newest == nil || i.created > newest.created) {
+			newest = i
+		}
+	}
+	return newest
 }
 
 // afterPowerCut returns what would remain on the disk if the power failed now.
@@ -59,11 +87,11 @@ func (d *disk) afterPowerCut(rng *rand.Rand) map[string]*inode {
 	return left.inodes
 }
 
-// appliedBy returns a machine's applied index for each group.
-func (h History) appliedBy(machine string) map[messages.GroupID]uint64 {
+// appliedBy returns a machine's applied index for each group in which it has applied an entry since a time.
+func (h History) appliedBy(machine string, since int64) map[messages.GroupID]uint64 {
 	all := map[messages.GroupID]uint64{}
 	for _, e := range h {
-		if f := strings.Fields(e.Line); e.Machine == machine && len(f) == 4 && f[0] == "applied" {
+		if f := strings.Fields(e.Line); e.Machine == machine && e.At >= since && len(f) == 4 && f[0] == "applied" {
 			group, _ := strconv.ParseUint(f[1], 10, 16)
 			index, _ := strconv.ParseUint(f[2], 10, 64)
 			all[messages.GroupID(group)] = max(all[messages.GroupID(group)], index)
