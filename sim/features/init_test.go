@@ -36,6 +36,15 @@ func TestInitInPython(t *testing.T) {
 	s.check("flowcli run shop.Cart.add ada tea", "3")
 	s.check("kill $! && wait $!", "")
 	s.check("flowcli status", "Error...no node is running...")
+
+	s.follow("flowcli dev", "")
+	s.check("kill -9 $! && ! wait $! 2>/dev/null", "")
+	ctx, cancel = context.WithTimeout(t.Context(), soon)
+	defer cancel()
+	chaos.Succeeds(t, chaos.Poll(ctx, "the node to stop", func() bool {
+		status, _ := s.run("flowcli status")
+		return strings.Contains(status, "no node is running") && len(workers()) == 0
+	}))
 }
 
 func TestInitInTypeScript(t *testing.T) {

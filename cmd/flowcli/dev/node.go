@@ -37,6 +37,7 @@ func withNode(ctx context.Context, env Env, run func(context.Context) error) err
 	// The node stays in this process group, so that it also exits when the terminal closes.
 	node := exec.Command(program)
 	node.Stdout, node.Stderr = log, log
+	defer stopWithParent(node)()
 	if err := node.Start(); err != nil {
 		return messages.Errorf(messages.Unavailable, "start a node", "", "%v", err)
 	}
