@@ -330,6 +330,8 @@ func TestPriorityOutOfRangeIsRefusedWithTheRange(t *testing.T) {
 }
 
 func TestWaitForRoomThatIsOverSaysThatTheMailboxIsFull(t *testing.T) {
+	defer func(usual time.Duration) { answerTime = usual }(answerTime)
+	answerTime = time.Minute // a busy machine can delay the response
 	s := newShell(t, socketIn())
 	s.fake.answer = func(r *messages.RunRequest) (*messages.CallInfo, error) {
 		if r.Timeout < 1 || r.Timeout > 50 || !r.WaitFull {

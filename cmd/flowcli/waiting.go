@@ -18,9 +18,10 @@ const (
 	lookTime = time.Second
 	// lastLook bounds the look after a wait was given up.
 	lastLook = 500 * time.Millisecond
-	// answerTime is what an answer that the network gives at the time-out takes.
-	answerTime = 100 * time.Millisecond
 )
+
+// answerTime is how long a command waits beyond its timeout for the response. Tests can raise it.
+var answerTime = 100 * time.Millisecond
 
 // waiting tells people on stderr what the call that they wait for waits for
 // itself, and how to go on when they wait no longer.
