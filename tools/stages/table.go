@@ -31,7 +31,7 @@ var stages = []stage{
 		script: `cd tools; ` + goTest + ` -v ./stages ./released ./mutate`},
 
 	{name: "sim", suite: check, about: "the simulator's saved runs", heavy: true, after: []string{"binaries", "wasm"},
-		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace ./sim`},
+		script: goTest + ` -v $SHORT -count=1 -tags e2e,grpcnotrace -run "^($(` + simTests + `))\$" ./sim`},
 	// A rare SIGSEGV in the race detector inside a synctest bubble is a toolchain bug (golang/go issue 78156).
 	// Worker watchdogs run the test binary, so the detector's one-second sleep at exit would look like a hung worker.
 	{name: "race", suite: check, about: "the concurrent packages with the race detector", heavy: true, after: []string{"race-build"},
@@ -128,6 +128,9 @@ const (
 
 	goModules    = `echo sdk/go examples/orders`
 	goModuleTest = `cd "$1"; FLOW_BIN=$ROOT/bin ` + goTest + ` -v $SHORT -count=1 ./...`
+
+	// The stage unit runs the simulator's other tests.
+	simTests = `grep -l '^//go:build e2e' sim/*_test.go | xargs grep -ho '^func Test\w*' | cut -c6- | paste -sd'|'`
 
 	e2eTests = `for package in features chaos; do bin/$package.test -test.list ^Test | sed "s|^|$package/|"; done`
 	e2eTest  = `cd "sim/${1%/*}"; "$ROOT/bin/${1%/*}.test" -test.v $SHORT -test.timeout ` + goTimeout + ` -test.run "^${1#*/}$"`
