@@ -63,6 +63,17 @@ test("two tabs get each message once, also across a restart of the node", async 
   await visitor.done(ada, /Failed to load resource/);
 });
 
+test("a tab recovers if its first request fails", async () => {
+  await network.run("chat.Room.say", JSON.stringify(["lobby", "Eve", "Sent before the tab opened."]));
+  const tab = await visitor.visitInNewProfile();
+  await tab.route(/Room\.history/, (route) => route.abort(), { times: 1 });
+  await tab.route(/Board\.top/, (route) => route.abort(), { times: 1 });
+  await say(await join(tab, "Eve"), "Sent from the tab.");
+  await tab.getByText("Sent before the tab opened.").waitFor();
+  await tab.getByRole("listitem").filter({ hasText: "Eve 2" }).waitFor();
+  await visitor.done(tab, /Failed to load resource/);
+});
+
 test("an actor's page shows its maps and live notifications", async () => {
   const add = (author: string) => network.run("chat.Board.add", JSON.stringify(["weekly", author]));
   for (const author of "abcdefghijkl") await add(author);

@@ -19,16 +19,24 @@ async function call(method, id, args = {}) {
 /** Watches an actor, and only then loads its state, so that no change is missed. */
 function follow(actorClass, id, load, show) {
   const events = new EventSource(urlOf(actorClass, id));
-  let loaded;
+  let loaded, retry;
+  const restart = () => {
+    events.close();
+    retry ??= setTimeout(follow, 1000, actorClass, id, load, show);
+  };
+  const fail = (error) => {
+    report(error.message);
+    restart();
+  };
   events.onopen = () => {
     loaded ??= load();
-    loaded.then(() => report("Connected"), (error) => report(error.message));
+    loaded.then(() => report("Connected"), fail);
   };
-  events.onmessage = ({ data }) => loaded.then(() => show(JSON.parse(data)));
+  events.onmessage = ({ data }) => loaded.then(() => show(JSON.parse(data)), fail);
   // The browser resumes an interrupted stream. It closes one that cannot be resumed.
   events.onerror = () => {
     report("Reconnecting…");
-    if (events.readyState === EventSource.CLOSED) setTimeout(follow, 1000, actorClass, id, load, show);
+    if (events.readyState === EventSource.CLOSED) restart();
   };
 }
 
