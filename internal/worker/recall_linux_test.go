@@ -20,7 +20,10 @@ import os, time
 ran = []
 def wait_for(path):
     while not os.path.exists(path): time.sleep(0.001)
-def note(n): ran.append(n)
+def note(n):
+    ran.append(n)
+    end = time.perf_counter() + n % 5 / 50_000
+    while time.perf_counter() < end: pass
 def told(): return ran
 `
 
@@ -55,11 +58,10 @@ func TestRecalledWorksDoNotRun(t *testing.T) {
 }
 
 // TestRecallAtAnyMoment: each work is either run or taken back, never both, and
-// whoever waits for one hears of it.
+// whoever waits for one hears of it. Each call takes a moment, so that some are still queued.
 func TestRecallAtAnyMoment(t *testing.T) {
 	t.Run("Python", func(t *testing.T) { recallAtAnyMoment(t, start(t, noting)) })
 	t.Run("Node.js", func(t *testing.T) {
-		// Each call takes a moment, or all would be over before any is taken back.
 		recallAtAnyMoment(t, inNodeJS(t, `const ran = []; exports.told = () => ran
 exports.note = n => { ran.push(n); for (const end = performance.now() + n % 5 / 50; performance.now() < end;); }`))
 	})
@@ -78,14 +80,18 @@ func recallAtAnyMoment(t *testing.T, s *subject) {
 		}
 		sent = sent[1:]
 	}
-	recalled := 0
-	for n, end := 0, time.Now().Add(2*time.Second); time.Now().Before(end); {
-		for range 1 + rand.N(30) {
+	const minCalls, maxCalls = 20_000, 500_000
+	recalled, random := 0, rand.New(rand.NewPCG(1, 2))
+	for n := 0; n < minCalls || n < maxCalls && (recalled == 0 || len(ran) == 0); {
+		for range 1 + random.IntN(30) {
 			s.send("note", strconv.Itoa(n))
 			sent = append(sent, n)
 			n++
 		}
-		time.Sleep(rand.N(200 * time.Microsecond)) // so that it comes at any moment
+		// Vary the moment of the recall. Even a short sleep can outlast every call.
+		if random.IntN(2) == 0 {
+			time.Sleep(time.Duration(random.IntN(200)) * time.Microsecond)
+		}
 		taken := s.Recall()
 		recalled += taken
 		sent = sent[:len(sent)-taken]
