@@ -47,7 +47,7 @@ func TestStatefulCallsKeepTheirGuarantees(t *testing.T) {
 		}
 	}
 	t.Logf("%d episodes: %v", episodes, counts)
-	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "method ahead", "home", "read of an earlier version", "notification ahead", "TURN_CANCELLED"} {
+	for _, what := range []string{"miss", "partial replay", "stall", "continue", "upgrade", "pinned start", "follower", "reply", "failed ask", "append", "step", "replayed step", "blob", "promotion", "rejection", "method ahead", "home", "batch", "read of an earlier version", "notification ahead", "TURN_CANCELLED"} {
 		if counts[what] == 0 {
 			t.Errorf("no episode had a %s", what)
 		}
@@ -380,12 +380,31 @@ func (w *statefulWalk) work(p *walkSide, slot *walkSlot) {
 		w.grant(p, s.Slot)
 		return
 	}
-	if w.do(p, m); w.rng.IntN(10) == 0 {
+	if w.do(p, w.batched(p, m)); w.rng.IntN(10) == 0 {
 		return // it is proposed again
 	}
 	if slot.pending = slot.pending[1:]; len(slot.pending) == 0 {
 		slot.starts = slot.starts[1:]
 	}
+}
+
+// batched sometimes combines an outcome with those that other slots have ready. These slots later
+// propose theirs again.
+func (w *statefulWalk) batched(p *walkSide, m proto.Message) proto.Message {
+	if _, ok := m.(*messages.Complete); !ok || w.rng.IntN(2) == 0 {
+		return m
+	}
+	batch := &messages.CompleteBatch{}
+	for _, slot := range p.slots {
+		if len(slot.pending) == 0 {
+			continue
+		}
+		if c, ok := slot.pending[0].(*messages.Complete); ok && c.Outcome != messages.Outcome_CRASH {
+			batch.Completes = append(batch.Completes, proto.CloneOf(c))
+		}
+	}
+	w.count("batch", len(batch.Completes) > 1)
+	return batch
 }
 
 // attempt returns the commands that a slot proposes for an attempt.

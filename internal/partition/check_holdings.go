@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/state/actor"
 	"github.com/elasticcode/flow/internal/partition/state/item"
 	"github.com/elasticcode/flow/internal/partition/state/keyed"
@@ -30,7 +31,11 @@ func (c *check) heldBlobs() (refs []messages.Reference) {
 	for _, id := range withState {
 		count(value.StateOwner(actor.StateID(0, id)), actor.Blobs(c.view, id))
 	}
+	leaked := c.leakedHoldings(found)
 	for seq, state := range actor.Snapshots(c.view) {
+		if _, ok := slices.BinarySearch(leaked, seq); ok {
+			continue
+		}
 		rec := c.calls[seq]
 		leased := rec != nil && slices.ContainsFunc(c.slots, func(l *slot.Slot) bool { return l.Find(rec.ID(), rec.Attempt) >= 0 })
 		if c.that(leased, "call %d has a snapshot of an actor's state, but no lease", seq); leased {
@@ -46,4 +51,26 @@ func (c *check) heldBlobs() (refs []messages.Reference) {
 	}
 	c.that(maps.Equal(stored, found), "%d holdings of blobs are stored, but a recount found %d, or other numbers of handles", len(stored), len(found))
 	return refs
+}
+
+// leakedHoldings adds the handles of leaked snapshots to found, and returns their calls in order.
+// Only earlier levels can leak snapshots, and their backups are not damaged.
+func (c *check) leakedHoldings(found map[value.Holding]uint64) []uint64 {
+	if c.partition.Level >= apply.LevelCurrentLeases {
+		return nil
+	}
+	seqs, surplus := leakedSnapshots(c.view)
+	held, inSnapshots := map[messages.Reference]uint64{}, map[messages.Reference]uint64{}
+	for _, h := range surplus {
+		found[value.Holding{Owner: h.Owner, Blob: h.Blob}] += h.Handles
+		held[h.Blob] += h.Handles
+	}
+	for _, seq := range seqs {
+		state, _ := actor.LoadSnapshot(c.view, seq)
+		for _, r := range messages.BlobsIn(state.JSON) {
+			inSnapshots[r]++
+		}
+	}
+	c.that(maps.Equal(held, inSnapshots), "the surplus handles of actors differ from those of the %d leaked snapshots", len(seqs))
+	return seqs
 }

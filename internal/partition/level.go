@@ -35,6 +35,9 @@ func setFeatureLevel(ctx *apply.Context, c *messages.SetFeatureLevel) (*messages
 			}
 		}
 	}
+	if before < apply.LevelCurrentLeases && c.Level >= apply.LevelCurrentLeases {
+		dropLeakedSnapshots(ctx)
+	}
 	return &messages.Reply{}, nil
 }
 

@@ -34,7 +34,7 @@ func OpenCalls(ctx *apply.Context, k *socket.Socket, from uint64, limit int) []c
 	if k.Counts.Running == 0 {
 		return places
 	}
-	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) }) // make the entry's earlier leases visible to the scan
+	ctx.FlushSlots()
 	for _, seq := range Running(ctx.Tx, k.ID) {
 		if seq >= from {
 			places = append(places, call.Place{Seq: seq})

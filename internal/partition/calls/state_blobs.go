@@ -59,7 +59,7 @@ func exchangeStateBlobs(ctx *apply.Context, id keyed.ID, next []byte) {
 // runningReaders returns the seqs of an actor's read-only calls that have a lease.
 func runningReaders(ctx *apply.Context, id keyed.ID) (seqs []uint64) {
 	processor := actor.ProcessorOf(ctx.Tx, actor.StateID(ctx.Group, id))
-	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) }) // make the entry's earlier changes visible to the scan
+	ctx.FlushSlots()
 	for _, l := range slot.All(ctx.Tx, "") {
 		if l.Processor != processor {
 			continue

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/partition/apply"
 	. "github.com/elasticcode/flow/internal/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/partition/slots"
 	"github.com/elasticcode/flow/messages"
@@ -109,6 +110,45 @@ func TestReadOnlyMethodKeepsTheBlobsThatItStartedWith(t *testing.T) {
 	w.Answer(cancelled, messages.Outcome_RELEASED)
 	wantKept(w, "c")
 	w.Ok(other)
+}
+
+// readThenWrite ends a reader's attempt, and replaces the state of its actor in the same batch.
+func readThenWrite(w *World, outcome messages.Outcome, state string) messages.Result {
+	read, write := CompleteOf(w.Invoke("count", "ada", "read")[0]), CompleteOf(w.Invoke("add", "ada", "write")[0])
+	read.Outcome, write.Changes = outcome, stateOf(state)
+	return w.Do(&messages.CompleteBatch{Completes: []*messages.Complete{read, write}})
+}
+
+func TestReaderThatEndsInTheBatchOfAWriteKeepsNothing(t *testing.T) {
+	for _, outcome := range []messages.Outcome{messages.Outcome_OK, messages.Outcome_RELEASED} {
+		t.Run(outcome.String(), func(t *testing.T) {
+			w := blobCart(t)
+			w.Do(&messages.SetFeatureLevel{Level: apply.LevelCurrentLeases})
+			w.Commit(w.Invoke("add", "ada", "1")[0], stateOf(holding(w, "a")))
+			next := holding(w, "b")
+			starts := Starts(readThenWrite(w, outcome, next))
+			if outcome == messages.Outcome_RELEASED && (len(starts) != 1 || string(starts[0].State) != next) {
+				t.Errorf("the reader starts again as %v, want the state %s", starts, next)
+			}
+			wantKept(w, "b")
+		})
+	}
+}
+
+func TestUpgradeDropsLeakedSnapshots(t *testing.T) {
+	w := blobCart(t, Keeping(&messages.Retention{Age: 1000}))
+	w.Commit(w.Invoke("add", "ada", "1")[0], stateOf(holding(w, "a", "a", "b", "c")))
+	w.Commit(w.Invoke("add", "bob", "2")[0], stateOf(holding(w, "c")))
+	readThenWrite(w, messages.Outcome_OK, holding(w, "b", "d"))
+	running := w.Invoke("count", "ada", "running")[0]
+	w.Commit(w.Invoke("add", "ada", "3")[0], stateOf(holding(w, "b")))
+	w.Do(appendOf(w.Send("A", "generator")[0], 1, holding(w, "e")))
+	wantKept(w, "abcde")
+
+	w.Do(&messages.SetFeatureLevel{Level: apply.LevelCurrentLeases})
+	wantKept(w, "bcde")
+	w.Ok(running)
+	wantKept(w, "bce")
 }
 
 func TestBlobsMustBeStoredBeforeTheyAreNamed(t *testing.T) {

@@ -264,7 +264,7 @@ func aborting(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
 	if k.Leased == 0 || rec.State != messages.CallState_CANCELLED || rec.Attempt == 0 {
 		return false
 	}
-	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) }) // make the entry's earlier changes visible to the scan
+	ctx.FlushSlots()
 	return slices.ContainsFunc(slot.All(ctx.Tx, ""), func(l *slot.Slot) bool { return l.Find(rec.ID(), rec.Attempt) >= 0 })
 }
 

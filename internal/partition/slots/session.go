@@ -174,7 +174,7 @@ func dropSession(ctx *apply.Context, session slot.Sessions, reason string) {
 
 // slotsOf loads the slots of a node's open session, by name.
 func slotsOf(ctx *apply.Context, session slot.Sessions) []*slot.Slot {
-	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) }) // make slots created earlier in the entry visible to the scan
+	ctx.FlushSlots()
 	all := slot.All(ctx.Tx, session.ID().String())
 	for i, found := range all {
 		all[i], _ = ctx.Slot(found.Name)

@@ -66,7 +66,7 @@ func LoadSnapshot(view kv.View, seq uint64) (State, bool) {
 // DeleteSnapshot deletes a call's snapshot.
 func DeleteSnapshot(tx kv.Tx, seq uint64) { tx.Delete(snapshotKey(seq)) }
 
-// Snapshots yields all snapshots by the seq of their calls. It is for checks.
+// Snapshots yields all snapshots by the seq of their calls.
 func Snapshots(view kv.View) iter.Seq2[uint64, State] {
 	return func(yield func(uint64, State) bool) {
 		for key, value := range view.Scan([]byte(snapshots), kv.PrefixEnd([]byte(snapshots))) {

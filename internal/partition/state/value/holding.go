@@ -17,9 +17,12 @@ const holdings = "B/k/"
 // Owner identifies an actor's state, or the items and the checkpoint of a call.
 type Owner string
 
+// AllStates is the prefix of the owners that are actors. It selects them all in Holdings.
+const AllStates Owner = "a"
+
 // StateOwner returns the owner for the ID of an actor's state. It omits the ID's partition, which
 // readers of a store do not know.
-func StateOwner(id messages.CallID) Owner { return Owner("a" + string(id[:6]) + string(id[8:])) }
+func StateOwner(id messages.CallID) Owner { return AllStates + Owner(id[:6]) + Owner(id[8:]) }
 
 // ItemsOwner returns the owner for the items and the checkpoint of a call.
 func ItemsOwner(seq uint64) Owner { return Owner(binary.BigEndian.AppendUint64([]byte("i"), seq)) }
