@@ -380,7 +380,15 @@ func (w *statefulWalk) work(p *walkSide, slot *walkSlot) {
 		w.grant(p, s.Slot)
 		return
 	}
-	if w.do(p, w.batched(p, m)); w.rng.IntN(10) == 0 {
+	if c, ok := m.(*messages.Complete); ok && len(slot.starts) > 1 && w.rng.IntN(3) == 0 {
+		slot.starts = slot.starts[1:] // the next attempt runs before this outcome is proposed
+		slot.pending = w.attempt(p, slot, slot.starts[0])
+		w.do(p, w.batch(p, c))
+		return
+	} else if ok && w.rng.IntN(2) == 0 {
+		m = w.batch(p)
+	}
+	if w.do(p, m); w.rng.IntN(10) == 0 {
 		return // it is proposed again
 	}
 	if slot.pending = slot.pending[1:]; len(slot.pending) == 0 {
@@ -388,13 +396,9 @@ func (w *statefulWalk) work(p *walkSide, slot *walkSlot) {
 	}
 }
 
-// batched sometimes combines an outcome with those that other slots have ready. These slots later
-// propose theirs again.
-func (w *statefulWalk) batched(p *walkSide, m proto.Message) proto.Message {
-	if _, ok := m.(*messages.Complete); !ok || w.rng.IntN(2) == 0 {
-		return m
-	}
-	batch := &messages.CompleteBatch{}
+// batch appends the outcomes that slots have ready to the given ones. The slots may propose theirs again.
+func (w *statefulWalk) batch(p *walkSide, first ...*messages.Complete) *messages.CompleteBatch {
+	batch := &messages.CompleteBatch{Completes: first}
 	for _, slot := range p.slots {
 		if len(slot.pending) == 0 {
 			continue

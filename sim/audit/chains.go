@@ -42,8 +42,14 @@ func (ks *keys) checkCommitOrder(c *tracked, m *messages.Complete) {
 
 func (ks *keys) finishChains() {
 	for _, pair := range ks.overtaken {
-		if earlier, later := pair[0], pair[1]; earlier.end.GetSeq() < later.end.GetSeq() {
+		if earlier, later := pair[0], pair[1]; earlier.end.GetSeq() < later.end.GetSeq() && !earlier.completedBefore(later) {
 			ks.report(PromiseFairness, "method %s committed before the earlier call %s of its actor", later.id, earlier.id)
 		}
 	}
+}
+
+// completedBefore reports whether a call was ended by an outcome that precedes the other call's. The
+// order of events cannot tell, because all outcomes of a batch precede its Ended effects.
+func (c *tracked) completedBefore(other *tracked) bool {
+	return c.outcome > 0 && c.outcome < other.outcome && c.endedAt == c.outcomeAt
 }

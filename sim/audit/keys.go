@@ -19,7 +19,7 @@ type keys struct {
 	scopes map[string]map[string]*mailbox // by socket or class, then by key
 	of     map[messages.CallID]*mailbox
 
-	overtaken [][2]*tracked // a started call, and a method of its actor that started later and committed first
+	overtaken [][2]*tracked // a started call, and a method of its actor that started later and committed before its end
 }
 
 // mailbox is what the log implies about one key.

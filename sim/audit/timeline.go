@@ -98,6 +98,7 @@ type timeline struct {
 	children map[messages.CallID][]*tracked // those that have ended, by parent
 	problems []Problem
 	caused   []messages.CallID
+	outcomes int
 }
 
 // tracked is the history of one call.
@@ -111,6 +112,9 @@ type tracked struct {
 	endedAt int64
 	stopped bool  // the call has ended and has no lease
 	stopAt  int64 // when that became true
+
+	outcome   int // the position of its latest outcome among all outcomes, from 1
+	outcomeAt int64
 }
 
 // last returns the start of the call's latest attempt.
@@ -154,7 +158,11 @@ func (t *timeline) record() (c *tracked) {
 		c.end, c.endedAt = m.Call, t.At
 		parent := messages.CallIDFrom(m.Call.Parent)
 		t.ended, t.children[parent] = append(t.ended, c), append(t.children[parent], c)
-	case interface{ GetCall() []byte }: // Complete, AppendItems and Cancel
+	case *messages.Complete:
+		c = t.call(messages.CallIDFrom(m.Call))
+		t.outcomes++
+		c.outcome, c.outcomeAt = t.outcomes, t.At
+	case interface{ GetCall() []byte }: // AppendItems and Cancel
 		c = t.call(messages.CallIDFrom(m.GetCall()))
 	}
 	if c != nil && !c.stopped && c.end != nil && c.leases == 0 {
