@@ -57,8 +57,8 @@ func TestRecalledWorksDoNotRun(t *testing.T) {
 	}
 }
 
-// TestRecallAtAnyMoment: each work is either run or taken back, never both, and
-// whoever waits for one hears of it. Each call takes a moment, so that some are still queued.
+// TestRecallAtAnyMoment checks that a recalled call never runs, and that every other call gets an
+// outcome. The calls are slow enough that some are still queued at the recall.
 func TestRecallAtAnyMoment(t *testing.T) {
 	t.Run("Python", func(t *testing.T) { recallAtAnyMoment(t, start(t, noting)) })
 	t.Run("Node.js", func(t *testing.T) {
