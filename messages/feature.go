@@ -52,7 +52,7 @@ package messages
 //	   once: a workflow keeps what runs it again, and its rest is done once
 //	   nested: a saved workflow keeps its place, and the failure of a step's workflow has the path of that step
 //	9  and later: see the constants with each value
-const FeatureLevel = 11
+const FeatureLevel = 12
 
 // LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
 const LevelAccess = 2
