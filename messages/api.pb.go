@@ -11086,6 +11086,8 @@ type NetworkInfo struct {
 	SeenBy string `protobuf:"bytes,9,opt,name=seen_by,json=seenBy,proto3" json:"seen_by,omitempty"`
 	// The names of nodes that should be up but are not responding.
 	Unreachable []string `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// The names of servers whose disk writes hang, or are too slow for replication.
+	StalledDisks []string `protobuf:"bytes,270,rep,name=stalled_disks,json=stalledDisks,proto3" json:"stalled_disks,omitempty"`
 	// How stale the node list may be, in milliseconds. This is the time since the responding node
 	// last heard from the meta group's leader, or 0 if the two are in contact.
 	Age int64 `protobuf:"varint,11,opt,name=age,proto3" json:"age,omitempty"`
@@ -11206,6 +11208,13 @@ func (x *NetworkInfo) GetUnreachable() []string {
 	return nil
 }
 
+func (x *NetworkInfo) GetStalledDisks() []string {
+	if x != nil {
+		return x.StalledDisks
+	}
+	return nil
+}
+
 func (x *NetworkInfo) GetAge() int64 {
 	if x != nil {
 		return x.Age
@@ -11277,6 +11286,8 @@ type GroupInfo struct {
 	FeatureLevel uint32 `protobuf:"varint,11,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// The names of nodes whose replicas are lagging behind the leader.
 	Lagging []string `protobuf:"bytes,12,rep,name=lagging,proto3" json:"lagging,omitempty"`
+	// Whether the partition starts no attempts, because too many of its voters' disks are full.
+	DiskHold bool `protobuf:"varint,270,opt,name=disk_hold,json=diskHold,proto3" json:"disk_hold,omitempty"`
 	// The number of seconds by which the group's log time is ahead of the responding node's clock. 0
 	// if that node has no replica of the group.
 	LogAhead      int64 `protobuf:"varint,30,opt,name=log_ahead,json=logAhead,proto3" json:"log_ahead,omitempty"`
@@ -11398,6 +11409,13 @@ func (x *GroupInfo) GetLagging() []string {
 	return nil
 }
 
+func (x *GroupInfo) GetDiskHold() bool {
+	if x != nil {
+		return x.DiskHold
+	}
+	return false
+}
+
 func (x *GroupInfo) GetLogAhead() int64 {
 	if x != nil {
 		return x.LogAhead
@@ -11461,7 +11479,7 @@ type Explanation struct {
 	// `building`, `paused`, `stopped`, `blocked`, `no_worker`, `no_cpu`, `no_slot`, `host_gone`,
 	// `ordered`, `turn`, `running`, `leased`, `starting`, `no_leader`, `awaiting`, `delayed`,
 	// `follower`, `key_limit`, `key_rate`, `key_paused`, `debounce`, `suspended`, `stalled`,
-	// `no_resource`, `quota` or `deadlock`.
+	// `disk_full`, `no_resource`, `quota` or `deadlock`.
 	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	// A human-readable explanation.
 	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
@@ -17095,6 +17113,8 @@ type BlobUsage struct {
 	Holders []*BlobShare `protobuf:"bytes,3,rep,name=holders,proto3" json:"holders,omitempty"`
 	// The usage of each socket that retains blobs or large values.
 	Sockets []*BlobShare `protobuf:"bytes,4,rep,name=sockets,proto3" json:"sockets,omitempty"`
+	// The size of the arguments of each socket's queued calls.
+	Backlogs []*BlobShare `protobuf:"bytes,270,rep,name=backlogs,proto3" json:"backlogs,omitempty"`
 	// The number of blobs that have a holder that is down or was removed.
 	Degraded int64 `protobuf:"varint,5,opt,name=degraded,proto3" json:"degraded,omitempty"`
 	// The number of blobs that have no holder that is up.
@@ -17166,6 +17186,13 @@ func (x *BlobUsage) GetHolders() []*BlobShare {
 func (x *BlobUsage) GetSockets() []*BlobShare {
 	if x != nil {
 		return x.Sockets
+	}
+	return nil
+}
+
+func (x *BlobUsage) GetBacklogs() []*BlobShare {
+	if x != nil {
+		return x.Backlogs
 	}
 	return nil
 }
@@ -18231,7 +18258,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
 	"\x06target\x18\x04 \x01(\tR\x06target\x12\x1a\n" +
 	"\bargument\x18\x05 \x01(\tR\bargument\"\x13\n" +
-	"\x11GetNetworkRequest\"\xac\x04\n" +
+	"\x11GetNetworkRequest\"\xd2\x04\n" +
 	"\vNetworkInfo\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -18244,14 +18271,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tcpus_used\x18\b \x01(\x05R\bcpusUsed\x12\x17\n" +
 	"\aseen_by\x18\t \x01(\tR\x06seenBy\x12 \n" +
 	"\vunreachable\x18\n" +
-	" \x03(\tR\vunreachable\x12\x10\n" +
+	" \x03(\tR\vunreachable\x12$\n" +
+	"\rstalled_disks\x18\x8e\x02 \x03(\tR\fstalledDisks\x12\x10\n" +
 	"\x03age\x18\v \x01(\x03R\x03age\x12#\n" +
 	"\rfeature_level\x18\f \x01(\rR\ffeatureLevel\x12\x16\n" +
 	"\x06paused\x18\r \x01(\bR\x06paused\x12\x1b\n" +
 	"\tbackup_at\x18\x0e \x01(\x03R\bbackupAt\x12\x1b\n" +
 	"\tlevel_due\x18\x0f \x01(\x03R\blevelDue\x12-\n" +
 	"\x12pending_partitions\x18d \x01(\rR\x11pendingPartitions\x12.\n" +
-	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\"\xf2\x02\n" +
+	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\"\x90\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -18265,7 +18293,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aproblem\x18\n" +
 	" \x01(\tR\aproblem\x12#\n" +
 	"\rfeature_level\x18\v \x01(\rR\ffeatureLevel\x12\x18\n" +
-	"\alagging\x18\f \x03(\tR\alagging\x12\x1b\n" +
+	"\alagging\x18\f \x03(\tR\alagging\x12\x1c\n" +
+	"\tdisk_hold\x18\x8e\x02 \x01(\bR\bdiskHold\x12\x1b\n" +
 	"\tlog_ahead\x18\x1e \x01(\x03R\blogAhead\" \n" +
 	"\x0eExplainRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\xa0\x03\n" +
@@ -18661,12 +18690,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04view\x18\x01 \x01(\tR\x04view\x12\x1e\n" +
 	"\x02at\x18\x02 \x01(\v2\x0e.flow.v1.PointR\x02at\"+\n" +
 	"\x13GetBlobUsageRequest\x12\x14\n" +
-	"\x05check\x18\x01 \x01(\bR\x05check\"\xc2\x02\n" +
+	"\x05check\x18\x01 \x01(\bR\x05check\"\xf3\x02\n" +
 	"\tBlobUsage\x12\x14\n" +
 	"\x05blobs\x18\x01 \x01(\x03R\x05blobs\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12,\n" +
 	"\aholders\x18\x03 \x03(\v2\x12.flow.v1.BlobShareR\aholders\x12,\n" +
-	"\asockets\x18\x04 \x03(\v2\x12.flow.v1.BlobShareR\asockets\x12\x1a\n" +
+	"\asockets\x18\x04 \x03(\v2\x12.flow.v1.BlobShareR\asockets\x12/\n" +
+	"\bbacklogs\x18\x8e\x02 \x03(\v2\x12.flow.v1.BlobShareR\bbacklogs\x12\x1a\n" +
 	"\bdegraded\x18\x05 \x01(\x03R\bdegraded\x12 \n" +
 	"\vunavailable\x18\x06 \x01(\x03R\vunavailable\x12\x14\n" +
 	"\x05store\x18\a \x01(\tR\x05store\x12\x12\n" +
@@ -19246,223 +19276,224 @@ var file_messages_api_proto_depIdxs = []int32{
 	254, // 157: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
 	223, // 158: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
 	223, // 159: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	57,  // 160: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	57,  // 161: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	59,  // 162: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	61,  // 163: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	65,  // 164: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	69,  // 165: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	72,  // 166: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	76,  // 167: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	77,  // 168: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	79,  // 169: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	98,  // 170: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	101, // 171: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	104, // 172: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	80,  // 173: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	81,  // 174: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	85,  // 175: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	197, // 176: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	88,  // 177: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	89,  // 178: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	90,  // 179: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	93,  // 180: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	96,  // 181: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	133, // 182: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	135, // 183: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	137, // 184: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	141, // 185: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	0,   // 186: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	106, // 187: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	107, // 188: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	108, // 189: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	109, // 190: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	111, // 191: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	109, // 192: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	113, // 193: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	114, // 194: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	117, // 195: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	119, // 196: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	120, // 197: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	121, // 198: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	122, // 199: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	125, // 200: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	130, // 201: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	174, // 202: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	178, // 203: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	180, // 204: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	200, // 205: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	203, // 206: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	204, // 207: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	215, // 208: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	207, // 209: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	209, // 210: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	211, // 211: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	213, // 212: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	217, // 213: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	221, // 214: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	144, // 215: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	146, // 216: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	147, // 217: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	148, // 218: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	149, // 219: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	150, // 220: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	151, // 221: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	153, // 222: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	155, // 223: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	157, // 224: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	159, // 225: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	160, // 226: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	170, // 227: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	172, // 228: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	166, // 229: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	168, // 230: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	162, // 231: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	14,  // 232: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	15,  // 233: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	15,  // 234: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	16,  // 235: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	16,  // 236: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	17,  // 237: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	9,   // 238: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	6,   // 239: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	57,  // 240: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	11,  // 241: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	2,   // 242: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	4,   // 243: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	31,  // 244: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	34,  // 245: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	35,  // 246: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	37,  // 247: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	38,  // 248: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	39,  // 249: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	42,  // 250: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	43,  // 251: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	46,  // 252: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	47,  // 253: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	49,  // 254: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	51,  // 255: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	54,  // 256: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	23,  // 257: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	23,  // 258: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	28,  // 259: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	19,  // 260: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	190, // 261: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	192, // 262: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	183, // 263: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	186, // 264: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	186, // 265: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	84,  // 266: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	58,  // 267: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	60,  // 268: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	63,  // 269: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	67,  // 270: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	70,  // 271: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	73,  // 272: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	84,  // 273: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	78,  // 274: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	84,  // 275: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	100, // 276: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	103, // 277: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	105, // 278: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	84,  // 279: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	82,  // 280: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	86,  // 281: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	198, // 282: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	87,  // 283: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	87,  // 284: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	91,  // 285: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	94,  // 286: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	97,  // 287: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	134, // 288: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	136, // 289: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	138, // 290: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	142, // 291: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	1,   // 292: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	110, // 293: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	110, // 294: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	110, // 295: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	110, // 296: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	112, // 297: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	110, // 298: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	110, // 299: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	115, // 300: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	118, // 301: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	124, // 302: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	124, // 303: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	124, // 304: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	123, // 305: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	126, // 306: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	131, // 307: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	175, // 308: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	179, // 309: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	181, // 310: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	201, // 311: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	110, // 312: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	205, // 313: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	216, // 314: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	208, // 315: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	210, // 316: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	212, // 317: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	214, // 318: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	124, // 319: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	222, // 320: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	145, // 321: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	110, // 322: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	110, // 323: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	110, // 324: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	110, // 325: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	154, // 326: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	152, // 327: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	154, // 328: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	156, // 329: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	158, // 330: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	154, // 331: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	161, // 332: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	171, // 333: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	173, // 334: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	167, // 335: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	169, // 336: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	163, // 337: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	58,  // 338: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	84,  // 339: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	84,  // 340: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	84,  // 341: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	58,  // 342: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	18,  // 343: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	10,  // 344: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	7,   // 345: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	7,   // 346: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	12,  // 347: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	3,   // 348: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	5,   // 349: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	32,  // 350: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	33,  // 351: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	36,  // 352: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	44,  // 353: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	262, // 354: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	40,  // 355: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	44,  // 356: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	44,  // 357: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	48,  // 358: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	48,  // 359: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	50,  // 360: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	52,  // 361: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	55,  // 362: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	24,  // 363: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	24,  // 364: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	29,  // 365: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	20,  // 366: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	191, // 367: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	193, // 368: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	184, // 369: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	187, // 370: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	187, // 371: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	266, // [266:372] is the sub-list for method output_type
-	160, // [160:266] is the sub-list for method input_type
-	160, // [160:160] is the sub-list for extension type_name
-	160, // [160:160] is the sub-list for extension extendee
-	0,   // [0:160] is the sub-list for field type_name
+	223, // 160: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	57,  // 161: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	57,  // 162: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	59,  // 163: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	61,  // 164: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	65,  // 165: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	69,  // 166: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	72,  // 167: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	76,  // 168: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	77,  // 169: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	79,  // 170: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	98,  // 171: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	101, // 172: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	104, // 173: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	80,  // 174: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	81,  // 175: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	85,  // 176: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	197, // 177: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	88,  // 178: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	89,  // 179: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	90,  // 180: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	93,  // 181: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	96,  // 182: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	133, // 183: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	135, // 184: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	137, // 185: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	141, // 186: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 187: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	106, // 188: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	107, // 189: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	108, // 190: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	109, // 191: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	111, // 192: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	109, // 193: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	113, // 194: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	114, // 195: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	117, // 196: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	119, // 197: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	120, // 198: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	121, // 199: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	122, // 200: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	125, // 201: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	130, // 202: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	174, // 203: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	178, // 204: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	180, // 205: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	200, // 206: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	203, // 207: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	204, // 208: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	215, // 209: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	207, // 210: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	209, // 211: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	211, // 212: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	213, // 213: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	217, // 214: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	221, // 215: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	144, // 216: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	146, // 217: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	147, // 218: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	148, // 219: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	149, // 220: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	150, // 221: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	151, // 222: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	153, // 223: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	155, // 224: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	157, // 225: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	159, // 226: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	160, // 227: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	170, // 228: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	172, // 229: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	166, // 230: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	168, // 231: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	162, // 232: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 233: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 234: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 235: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 236: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	16,  // 237: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	17,  // 238: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	9,   // 239: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 240: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	57,  // 241: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 242: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 243: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 244: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	31,  // 245: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	34,  // 246: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	35,  // 247: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	37,  // 248: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	38,  // 249: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	39,  // 250: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	42,  // 251: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	43,  // 252: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	46,  // 253: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	47,  // 254: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	49,  // 255: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	51,  // 256: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	54,  // 257: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	23,  // 258: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	23,  // 259: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	28,  // 260: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	19,  // 261: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	190, // 262: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	192, // 263: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	183, // 264: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	186, // 265: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	186, // 266: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	84,  // 267: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	58,  // 268: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	60,  // 269: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	63,  // 270: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	67,  // 271: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	70,  // 272: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	73,  // 273: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	84,  // 274: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	78,  // 275: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	84,  // 276: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	100, // 277: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	103, // 278: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	105, // 279: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	84,  // 280: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	82,  // 281: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	86,  // 282: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	198, // 283: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	87,  // 284: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	87,  // 285: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	91,  // 286: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	94,  // 287: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	97,  // 288: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	134, // 289: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	136, // 290: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	138, // 291: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	142, // 292: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 293: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	110, // 294: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	110, // 295: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	110, // 296: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	110, // 297: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	112, // 298: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	110, // 299: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	110, // 300: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	115, // 301: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	118, // 302: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	124, // 303: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	124, // 304: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	124, // 305: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	123, // 306: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	126, // 307: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	131, // 308: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	175, // 309: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	179, // 310: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	181, // 311: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	201, // 312: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	110, // 313: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	205, // 314: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	216, // 315: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	208, // 316: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	210, // 317: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	212, // 318: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	214, // 319: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	124, // 320: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	222, // 321: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	145, // 322: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	110, // 323: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	110, // 324: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	110, // 325: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	110, // 326: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	154, // 327: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	152, // 328: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	154, // 329: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	156, // 330: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	158, // 331: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	154, // 332: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	161, // 333: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	171, // 334: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	173, // 335: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	167, // 336: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	169, // 337: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	163, // 338: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	58,  // 339: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	84,  // 340: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	84,  // 341: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	84,  // 342: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	58,  // 343: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	18,  // 344: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	10,  // 345: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 346: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 347: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 348: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 349: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 350: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	32,  // 351: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	33,  // 352: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	36,  // 353: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	44,  // 354: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	262, // 355: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	40,  // 356: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	44,  // 357: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	44,  // 358: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	48,  // 359: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	48,  // 360: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	50,  // 361: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	52,  // 362: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	55,  // 363: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	24,  // 364: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	24,  // 365: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	29,  // 366: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	20,  // 367: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	191, // 368: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	193, // 369: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	184, // 370: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	187, // 371: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	187, // 372: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	267, // [267:373] is the sub-list for method output_type
+	161, // [161:267] is the sub-list for method input_type
+	161, // [161:161] is the sub-list for extension type_name
+	161, // [161:161] is the sub-list for extension extendee
+	0,   // [0:161] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }

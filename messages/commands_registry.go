@@ -62,6 +62,7 @@ const (
 	CommandFireSchedules      CommandType = 75
 	CommandBackfill           CommandType = 76
 	CommandRetainCode         CommandType = 77
+	CommandSetDiskHold        CommandType = 84
 	CommandPutBlobs           CommandType = 90
 	CommandSealBlobs          CommandType = 91
 	CommandSetUpload          CommandType = 92
@@ -149,6 +150,7 @@ var commands = [...]description{
 	CommandFireSchedules:      {make: func() proto.Message { return new(FireSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandBackfill:           {make: func() proto.Message { return new(Backfill) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandRetainCode:         {make: func() proto.Message { return new(RetainCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandSetDiskHold:        {make: func() proto.Message { return new(SetDiskHold) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPutBlobs:           {make: func() proto.Message { return new(PutBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSealBlobs:          {make: func() proto.Message { return new(SealBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetUpload:          {make: func() proto.Message { return new(SetUpload) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -294,6 +296,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandBackfill, true
 	case *RetainCode:
 		return CommandRetainCode, true
+	case *SetDiskHold:
+		return CommandSetDiskHold, true
 	case *PutBlobs:
 		return CommandPutBlobs, true
 	case *SealBlobs:

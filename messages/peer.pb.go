@@ -2985,6 +2985,7 @@ type Stats struct {
 	HeldBytes     int64                  `protobuf:"varint,5,opt,name=held_bytes,json=heldBytes,proto3" json:"held_bytes,omitempty"`
 	Waiting       int64                  `protobuf:"varint,6,opt,name=waiting,proto3" json:"waiting,omitempty"`                                    // messages at the socket's gate
 	FeatureLevel  uint32                 `protobuf:"varint,7,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`      // of the partition, not of a socket
+	DiskHold      bool                   `protobuf:"varint,270,opt,name=disk_hold,json=diskHold,proto3" json:"disk_hold,omitempty"`                // of the partition; see SetDiskHold
 	Accepted      uint64                 `protobuf:"varint,8,opt,name=accepted,proto3" json:"accepted,omitempty"`                                  // calls since the partition was made; not of a socket
 	Delayed       int64                  `protobuf:"varint,9,opt,name=delayed,proto3" json:"delayed,omitempty"`                                    // of those that are queued
 	Suspended     int64                  `protobuf:"varint,10,opt,name=suspended,proto3" json:"suspended,omitempty"`                               // of those that are queued
@@ -3071,6 +3072,13 @@ func (x *Stats) GetFeatureLevel() uint32 {
 		return x.FeatureLevel
 	}
 	return 0
+}
+
+func (x *Stats) GetDiskHold() bool {
+	if x != nil {
+		return x.DiskHold
+	}
+	return false
 }
 
 func (x *Stats) GetAccepted() uint64 {
@@ -7533,7 +7541,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
 	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\x12\x16\n" +
 	"\x06looked\x18\a \x01(\x03R\x06looked\x12\x18\n" +
-	"\areached\x18\b \x01(\x03R\areached\"\xd9\x02\n" +
+	"\areached\x18\b \x01(\x03R\areached\"\xf7\x02\n" +
 	"\x05Stats\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12\x16\n" +
 	"\x06queued\x18\x02 \x01(\x03R\x06queued\x12\x18\n" +
@@ -7542,7 +7550,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"held_bytes\x18\x05 \x01(\x03R\theldBytes\x12\x18\n" +
 	"\awaiting\x18\x06 \x01(\x03R\awaiting\x12#\n" +
-	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\x12\x1a\n" +
+	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\x12\x1c\n" +
+	"\tdisk_hold\x18\x8e\x02 \x01(\bR\bdiskHold\x12\x1a\n" +
 	"\baccepted\x18\b \x01(\x04R\baccepted\x12\x18\n" +
 	"\adelayed\x18\t \x01(\x03R\adelayed\x12\x1c\n" +
 	"\tsuspended\x18\n" +

@@ -42,7 +42,7 @@ var (
 		BlockParent ClockGap DecideCanary Rollback EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode
 		FanOut FireSchedule Found MoveSink NodeDown NodeRemove NodeUp Orphan PlaceGroup PlaceSockets Publish PutChunk
 		RaiseFeatureLevel RecordEdit RedriveDead RemoveClass RemoveProcessor RemoveQueue RemoveSink RemoveSocket
-		ForwardIngested Ingest RemoveSource
+		ForwardIngested Ingest RemoveSource SetDiskHold
 		RerunCall ReviewManifest SendCall SetFeatureLevel SetState SetTargets StartWorkflow Steer Throttle Tick Update`)
 
 	allowedQueries = strings.Fields("chunks journal map pins")
