@@ -11290,7 +11290,10 @@ type GroupInfo struct {
 	DiskHold bool `protobuf:"varint,270,opt,name=disk_hold,json=diskHold,proto3" json:"disk_hold,omitempty"`
 	// The number of seconds by which the group's log time is ahead of the responding node's clock. 0
 	// if that node has no replica of the group.
-	LogAhead      int64 `protobuf:"varint,30,opt,name=log_ahead,json=logAhead,proto3" json:"log_ahead,omitempty"`
+	LogAhead int64 `protobuf:"varint,30,opt,name=log_ahead,json=logAhead,proto3" json:"log_ahead,omitempty"`
+	// If the log's time is ahead because a clock jumped, the time just before the jump, in Unix
+	// microseconds. Otherwise 0.
+	JumpedAt      int64 `protobuf:"varint,240,opt,name=jumped_at,json=jumpedAt,proto3" json:"jumped_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11419,6 +11422,13 @@ func (x *GroupInfo) GetDiskHold() bool {
 func (x *GroupInfo) GetLogAhead() int64 {
 	if x != nil {
 		return x.LogAhead
+	}
+	return 0
+}
+
+func (x *GroupInfo) GetJumpedAt() int64 {
+	if x != nil {
+		return x.JumpedAt
 	}
 	return 0
 }
@@ -18279,7 +18289,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tbackup_at\x18\x0e \x01(\x03R\bbackupAt\x12\x1b\n" +
 	"\tlevel_due\x18\x0f \x01(\x03R\blevelDue\x12-\n" +
 	"\x12pending_partitions\x18d \x01(\rR\x11pendingPartitions\x12.\n" +
-	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\"\x90\x03\n" +
+	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\"\xae\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -18295,7 +18305,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rfeature_level\x18\v \x01(\rR\ffeatureLevel\x12\x18\n" +
 	"\alagging\x18\f \x03(\tR\alagging\x12\x1c\n" +
 	"\tdisk_hold\x18\x8e\x02 \x01(\bR\bdiskHold\x12\x1b\n" +
-	"\tlog_ahead\x18\x1e \x01(\x03R\blogAhead\" \n" +
+	"\tlog_ahead\x18\x1e \x01(\x03R\blogAhead\x12\x1c\n" +
+	"\tjumped_at\x18\xf0\x01 \x01(\x03R\bjumpedAt\" \n" +
 	"\x0eExplainRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"\xa0\x03\n" +
 	"\vExplanation\x12\x0e\n" +

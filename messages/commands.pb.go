@@ -5736,11 +5736,13 @@ func (x *Tick) GetWall() int64 {
 }
 
 // ClockGap reports that the log's time has advanced further than the leader's monotonic clock. The
-// leader puts it at the start of an entry, from LevelClockGaps on.
+// leader puts it at the start of an entry, from LevelClockGaps on. From LevelWallClock on, the meta
+// group accepts it too.
 type ClockGap struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Since         int64                  `protobuf:"varint,1,opt,name=since,proto3" json:"since,omitempty"`   // the time of an earlier entry, in microseconds
 	Length        int64                  `protobuf:"varint,2,opt,name=length,proto3" json:"length,omitempty"` // microseconds between that entry and this one that were not measured
+	Ahead         int64                  `protobuf:"varint,3,opt,name=ahead,proto3" json:"ahead,omitempty"`   // microseconds by which this entry is ahead of the leader's clock; used from LevelWallClock on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5785,6 +5787,13 @@ func (x *ClockGap) GetSince() int64 {
 func (x *ClockGap) GetLength() int64 {
 	if x != nil {
 		return x.Length
+	}
+	return 0
+}
+
+func (x *ClockGap) GetAhead() int64 {
+	if x != nil {
+		return x.Ahead
 	}
 	return 0
 }
@@ -16000,10 +16009,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\fR\x06parent:\f\x8a\xb5\x18\b\b'\x10\x01\x18\x00 \x01\"(\n" +
 	"\x04Tick\x12\x12\n" +
-	"\x04wall\x18\x01 \x01(\x03R\x04wall:\f\x8a\xb5\x18\b\b\b\x10\x01\x18\x00 \x01\"F\n" +
+	"\x04wall\x18\x01 \x01(\x03R\x04wall:\f\x8a\xb5\x18\b\b\b\x10\x01\x18\x00 \x01\"\\\n" +
 	"\bClockGap\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x16\n" +
-	"\x06length\x18\x02 \x01(\x03R\x06length:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"+\n" +
+	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x14\n" +
+	"\x05ahead\x18\x03 \x01(\x03R\x05ahead:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"+\n" +
 	"\vSetDiskHold\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xae\x04\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +

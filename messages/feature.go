@@ -277,6 +277,10 @@ const LevelResources = 9
 // data does not age.
 const LevelClockGaps = 9
 
+// LevelWallClock is the first level at which the meta group records clock gaps, and at which start
+// dates and the expiry of tokens follow the wall clock while the log's time is ahead of it.
+const LevelWallClock = 12
+
 // LevelZones is the first level at which nodes have zones, replicas and leaders are spread over the
 // servers, and partitions can be added.
 const LevelZones = 9

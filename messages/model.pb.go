@@ -5124,7 +5124,12 @@ type BackupStatus struct {
 	// The ID of the network that was promoted to replace this one.
 	SupersededBy string `protobuf:"bytes,9,opt,name=superseded_by,json=supersededBy,proto3" json:"superseded_by,omitempty"`
 	// When the destination or the recipients were last changed.
-	Since         int64 `protobuf:"varint,10,opt,name=since,proto3" json:"since,omitempty"`
+	Since int64 `protobuf:"varint,10,opt,name=since,proto3" json:"since,omitempty"`
+	// When the network last found all objects that a restore needs. The state is `current` only if
+	// that was in the last three minutes.
+	CheckedAt int64 `protobuf:"varint,11,opt,name=checked_at,json=checkedAt,proto3" json:"checked_at,omitempty"`
+	// The number of blobs that the latest base backup lacks, because the network had lost them.
+	LostBlobs     int64 `protobuf:"varint,12,opt,name=lost_blobs,json=lostBlobs,proto3" json:"lost_blobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5225,6 +5230,20 @@ func (x *BackupStatus) GetSupersededBy() string {
 func (x *BackupStatus) GetSince() int64 {
 	if x != nil {
 		return x.Since
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetCheckedAt() int64 {
+	if x != nil {
+		return x.CheckedAt
+	}
+	return 0
+}
+
+func (x *BackupStatus) GetLostBlobs() int64 {
+	if x != nil {
+		return x.LostBlobs
 	}
 	return 0
 }
@@ -6298,7 +6317,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\rbackup_secret\x18\xf1\x01 \x01(\tB\x04\x98\xb5\x18\x01R\fbackupSecret\x122\n" +
 	"\x11backup_recipients\x18\xf2\x01 \x03(\tB\x04\x98\xb5\x18\x01R\x10backupRecipients\x12&\n" +
 	"\vbackup_keep\x18\xf3\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\n" +
-	"backupKeep\"\x88\x02\n" +
+	"backupKeep\"\xc6\x02\n" +
 	"\fBackupStatus\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\tR\x02to\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1a\n" +
@@ -6310,7 +6329,11 @@ const file_messages_model_proto_rawDesc = "" +
 	"\tgap_until\x18\b \x01(\x03R\bgapUntil\x12#\n" +
 	"\rsuperseded_by\x18\t \x01(\tR\fsupersededBy\x12\x14\n" +
 	"\x05since\x18\n" +
-	" \x01(\x03R\x05since\"\xcf\x01\n" +
+	" \x01(\x03R\x05since\x12\x1d\n" +
+	"\n" +
+	"checked_at\x18\v \x01(\x03R\tcheckedAt\x12\x1d\n" +
+	"\n" +
+	"lost_blobs\x18\f \x01(\x03R\tlostBlobs\"\xcf\x01\n" +
 	"\fOIDCSettings\x12\x16\n" +
 	"\x06issuer\x18\x01 \x01(\tR\x06issuer\x12\x1b\n" +
 	"\tclient_id\x18\x02 \x01(\tR\bclientId\x12\x16\n" +

@@ -5148,8 +5148,9 @@ func (x *RankedSocket) GetRank() float64 {
 // ActivityQuery requests the facts that determine the health of sockets.
 type ActivityQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sockets       []string               `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"` // IDs; if empty, all
-	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`    // count the calls that completed since this time
+	Sockets       []string               `protobuf:"bytes,1,rep,name=sockets,proto3" json:"sockets,omitempty"`    // IDs; if empty, all
+	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`       // count the calls that completed since this time
+	Minutes       int64                  `protobuf:"varint,240,opt,name=minutes,proto3" json:"minutes,omitempty"` // if set, it replaces since, and counts back from the log's time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5194,6 +5195,13 @@ func (x *ActivityQuery) GetSockets() []string {
 func (x *ActivityQuery) GetSince() int64 {
 	if x != nil {
 		return x.Since
+	}
+	return 0
+}
+
+func (x *ActivityQuery) GetMinutes() int64 {
+	if x != nil {
+		return x.Minutes
 	}
 	return 0
 }
@@ -7695,10 +7703,11 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04rows\x18\x03 \x01(\x05R\x04rows\":\n" +
 	"\fRankedSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
-	"\x04rank\x18\x02 \x01(\x01R\x04rank\"?\n" +
+	"\x04rank\x18\x02 \x01(\x01R\x04rank\"Z\n" +
 	"\rActivityQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
-	"\x05since\x18\x02 \x01(\x03R\x05since\"\xd2\x01\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x19\n" +
+	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\xd2\x01\n" +
 	"\x0eSocketActivity\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x1c\n" +
 	"\tcompleted\x18\x02 \x01(\x03R\tcompleted\x12\x16\n" +
