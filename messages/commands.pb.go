@@ -4960,6 +4960,7 @@ type Grant struct {
 	Node          string                 `protobuf:"bytes,6,opt,name=node,proto3" json:"node,omitempty"`                             // node name, for events
 	Spare         bool                   `protobuf:"varint,7,opt,name=spare,proto3" json:"spare,omitempty"`                          // it takes a call only when no slot of the processor's own nodes is free
 	LostAfter     int64                  `protobuf:"varint,8,opt,name=lost_after,json=lostAfter,proto3" json:"lost_after,omitempty"` // the processor's, in milliseconds; if set, the slot fences its attempts
+	Beat          bool                   `protobuf:"varint,22,opt,name=beat,proto3" json:"beat,omitempty"`                           // it takes only calls of CeleryBeatFunction; from LevelBeatSlots on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5048,6 +5049,13 @@ func (x *Grant) GetLostAfter() int64 {
 		return x.LostAfter
 	}
 	return 0
+}
+
+func (x *Grant) GetBeat() bool {
+	if x != nil {
+		return x.Beat
+	}
+	return false
 }
 
 // Revoke takes a slot back. Leases it still holds are queued again, uncharged.
@@ -15947,7 +15955,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12+\n" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy:\f\x8a\xb5\x18\b\b\x02\x10\x01\x18\x01 \x01\"B\n" +
 	"\vEnqueueLane\x12%\n" +
-	"\x05items\x18\x01 \x03(\v2\x0f.flow.v1.ParcelR\x05items:\f\x8a\xb5\x18\b\b\x1d\x10\x01\x18\x01 \x01\"\xda\x01\n" +
+	"\x05items\x18\x01 \x03(\v2\x0f.flow.v1.ParcelR\x05items:\f\x8a\xb5\x18\b\b\x1d\x10\x01\x18\x01 \x01\"\xee\x01\n" +
 	"\x05Grant\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x1c\n" +
@@ -15957,7 +15965,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04node\x18\x06 \x01(\tR\x04node\x12\x14\n" +
 	"\x05spare\x18\a \x01(\bR\x05spare\x12\x1d\n" +
 	"\n" +
-	"lost_after\x18\b \x01(\x03R\tlostAfter:\f\x8a\xb5\x18\b\b\x03\x10\x01\x18\x00 \x01\"\\\n" +
+	"lost_after\x18\b \x01(\x03R\tlostAfter\x12\x12\n" +
+	"\x04beat\x18\x16 \x01(\bR\x04beat:\f\x8a\xb5\x18\b\b\x03\x10\x01\x18\x00 \x01\"\\\n" +
 	"\x06Revoke\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x16\n" +

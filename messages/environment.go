@@ -35,6 +35,8 @@ type Environment struct {
 	FixedHashes bool // Python must hash strings identically in every worker, for durable functions
 	LogMarks    bool // workers mark log records in their output; see SplitLog
 
+	EarlyVariables bool // the interpreter starts with the processor's variables; see LevelEarlyVariables
+
 	Restricted bool // of built-in functions: a user who is not an admin configured them
 
 	Apart   bool     // it runs as a user of its own, who reads none of the node's files

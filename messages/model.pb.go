@@ -1078,9 +1078,12 @@ type Processor struct {
 	SecretFiles []string `protobuf:"bytes,111,rep,name=secret_files,json=secretFiles,proto3" json:"secret_files,omitempty"`
 	// If true, `minSlots` can reserve all CPUs of a node, leaving none for other processors.
 	ForceMin bool `protobuf:"varint,130,opt,name=force_min,json=forceMin,proto3" json:"force_min,omitempty"`
-	// An optional shell command that runs after a Node.js project is installed, or before a Go app is
-	// compiled.
+	// An optional shell command that runs after a Python or Node.js project is installed, or before a
+	// Go app is compiled.
 	Build string `protobuf:"bytes,150,opt,name=build,proto3" json:"build,omitempty"`
+	// The network's feature level when the commit was deployed, or 0 if that was below 12. The commit
+	// keeps the rules of that level for starting workers.
+	CommitLevel uint32 `protobuf:"varint,322,opt,name=commit_level,json=commitLevel,proto3" json:"commit_level,omitempty"`
 	// The kind of app: `python`, `django`, `celery`, `nodejs` or `go`. Flow finds an app's tasks by
 	// importing `module` in a worker, and creates a socket for each task. If empty, the processor is
 	// a single module, not an app.
@@ -1598,6 +1601,13 @@ func (x *Processor) GetBuild() string {
 	return ""
 }
 
+func (x *Processor) GetCommitLevel() uint32 {
+	if x != nil {
+		return x.CommitLevel
+	}
+	return 0
+}
+
 func (x *Processor) GetApp() string {
 	if x != nil {
 		return x.App
@@ -2032,11 +2042,13 @@ type Code struct {
 	Requirements string `protobuf:"bytes,5,opt,name=requirements,proto3" json:"requirements,omitempty"`
 	Python       string `protobuf:"bytes,6,opt,name=python,proto3" json:"python,omitempty"`
 	// The index of the meta log entry that started this code.
-	Restarted     uint64      `protobuf:"varint,7,opt,name=restarted,proto3" json:"restarted,omitempty"`
-	Overrides     []*Override `protobuf:"bytes,20,rep,name=overrides,proto3" json:"overrides,omitempty"`
-	Build         string      `protobuf:"bytes,21,opt,name=build,proto3" json:"build,omitempty"`
-	App           string      `protobuf:"bytes,30,opt,name=app,proto3" json:"app,omitempty"`
-	AppOptions    []string    `protobuf:"bytes,31,rep,name=app_options,json=appOptions,proto3" json:"app_options,omitempty"`
+	Restarted uint64      `protobuf:"varint,7,opt,name=restarted,proto3" json:"restarted,omitempty"`
+	Overrides []*Override `protobuf:"bytes,20,rep,name=overrides,proto3" json:"overrides,omitempty"`
+	Build     string      `protobuf:"bytes,21,opt,name=build,proto3" json:"build,omitempty"`
+	// As in Processor.commitLevel.
+	CommitLevel   uint32   `protobuf:"varint,22,opt,name=commit_level,json=commitLevel,proto3" json:"commit_level,omitempty"`
+	App           string   `protobuf:"bytes,30,opt,name=app,proto3" json:"app,omitempty"`
+	AppOptions    []string `protobuf:"bytes,31,rep,name=app_options,json=appOptions,proto3" json:"app_options,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2132,6 +2144,13 @@ func (x *Code) GetBuild() string {
 		return x.Build
 	}
 	return ""
+}
+
+func (x *Code) GetCommitLevel() uint32 {
+	if x != nil {
+		return x.CommitLevel
+	}
+	return 0
 }
 
 func (x *Code) GetApp() string {
@@ -5865,7 +5884,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xbb\x17\n" +
+	"\"\xdf\x17\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -5936,7 +5955,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"privileges\x12'\n" +
 	"\fsecret_files\x18o \x03(\tB\x04\x98\xb5\x18\x01R\vsecretFiles\x12\"\n" +
 	"\tforce_min\x18\x82\x01 \x01(\bB\x04\x98\xb5\x18\x01R\bforceMin\x12\x1b\n" +
-	"\x05build\x18\x96\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x05build\x12\x17\n" +
+	"\x05build\x18\x96\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x05build\x12\"\n" +
+	"\fcommit_level\x18\xc2\x02 \x01(\rR\vcommitLevel\x12\x17\n" +
 	"\x03app\x18\xaa\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x03app\x12&\n" +
 	"\vapp_options\x18\xab\x01 \x03(\tB\x04\x98\xb5\x18\x01R\n" +
 	"appOptions\x12$\n" +
@@ -5992,7 +6012,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\vold_longest\x18\t \x01(\x03R\n" +
 	"oldLongest\x12\x18\n" +
 	"\ahanging\x18\n" +
-	" \x01(\x04R\ahanging\"\xc4\x02\n" +
+	" \x01(\x04R\ahanging\"\xe7\x02\n" +
 	"\x04Code\x12\x18\n" +
 	"\agitrepo\x18\x01 \x01(\tR\agitrepo\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -6004,7 +6024,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x06python\x18\x06 \x01(\tR\x06python\x12\x1c\n" +
 	"\trestarted\x18\a \x01(\x04R\trestarted\x12/\n" +
 	"\toverrides\x18\x14 \x03(\v2\x11.flow.v1.OverrideR\toverrides\x12\x14\n" +
-	"\x05build\x18\x15 \x01(\tR\x05build\x12\x10\n" +
+	"\x05build\x18\x15 \x01(\tR\x05build\x12!\n" +
+	"\fcommit_level\x18\x16 \x01(\rR\vcommitLevel\x12\x10\n" +
 	"\x03app\x18\x1e \x01(\tR\x03app\x12\x1f\n" +
 	"\vapp_options\x18\x1f \x03(\tR\n" +
 	"appOptions\"j\n" +

@@ -44,7 +44,7 @@ var Processor = []Setting{
 	{Name: "requirements", Field: "processor.requirements", Form: messages.SettingOptions_REQUIREMENTS, Short: "rq", Topic: "Environment",
 		Help: "pip requirements file, either on this machine or in the repository (default the requirements.txt nearest to the module)"},
 	{Name: "build", Field: "processor.build", Form: messages.SettingOptions_TEXT, Topic: "Environment",
-		Help: "shell command to run after a Node.js project is installed, such as 'npm run build', or before a Go app is compiled; '' clears it"},
+		Help: "shell command to run after a Python or Node.js project is installed, such as 'npm run build', or before a Go app is compiled; '' clears it"},
 	{Name: "python", Field: "processor.python", Form: messages.SettingOptions_TEXT, Topic: "Environment",
 		Help: "interpreter that runs the functions; with --use-container, it must be in the container image (default \"python3\", or \"node\" for Node.js code)"},
 	{Name: "env", Field: "processor.env", Form: messages.SettingOptions_PAIRS, Topic: "Environment",
