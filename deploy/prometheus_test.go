@@ -46,3 +46,29 @@ func TestEachAlertIsDocumented(t *testing.T) {
 		}
 	}
 }
+
+func TestEachAlertLinksToARunbookSection(t *testing.T) {
+	const runbook = "docs/operations/trouble.md"
+	rules, err := os.ReadFile("prometheus/alerts.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile("../" + runbook)
+	if err != nil {
+		t.Fatal(err)
+	}
+	punctuation, sections := regexp.MustCompile(`[^\w -]`), map[string]bool{}
+	for _, heading := range regexp.MustCompile(`(?m)^##+ (.+)$`).FindAllStringSubmatch(string(page), -1) {
+		anchor := strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading[1]), ""), " ", "-")
+		sections["https://github.com/elasticcode/flow/blob/main/"+runbook+"#"+anchor] = true
+	}
+	alerts, link := strings.Split(string(rules), "- alert: ")[1:], regexp.MustCompile(`(?m)^ +runbook_url: "?([^"\s]+)`)
+	if len(alerts) == 0 {
+		t.Fatal("alerts.yml has no alerts")
+	}
+	for _, alert := range alerts {
+		if found := link.FindStringSubmatch(alert); found == nil || !sections[found[1]] {
+			t.Errorf("%s needs a runbook_url that links to a section of %s, but has %q", strings.Fields(alert)[0], runbook, found)
+		}
+	}
+}
