@@ -7,6 +7,8 @@ const (
 	LevelHomes = 11
 	// LevelRunAhead adds the setting run_ahead.
 	LevelRunAhead = 11
+	// LevelReaderSlots sends a read-only call to any slot that has loaded its actor, not only to the home.
+	LevelReaderSlots = 12
 )
 
 const (
