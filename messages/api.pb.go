@@ -1494,7 +1494,9 @@ type ProcessorDemand struct {
 	// `wanted` is the last known value.
 	Silent bool `protobuf:"varint,9,opt,name=silent,proto3" json:"silent,omitempty"`
 	// With automatic concurrency, the number of slots that the processor requests. Otherwise 0.
-	Target        int32 `protobuf:"varint,10,opt,name=target,proto3" json:"target,omitempty"`
+	Target int32 `protobuf:"varint,10,opt,name=target,proto3" json:"target,omitempty"`
+	// The resources needed to give the processor its `wanted` slots, as far as quotas allow.
+	Demand        map[string]float64 `protobuf:"bytes,400,rep,name=demand,proto3" json:"demand,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1597,6 +1599,13 @@ func (x *ProcessorDemand) GetTarget() int32 {
 		return x.Target
 	}
 	return 0
+}
+
+func (x *ProcessorDemand) GetDemand() map[string]float64 {
+	if x != nil {
+		return x.Demand
+	}
+	return nil
 }
 
 // The demand and capacity of a scheduler (a pool of nodes). In both maps, the keys are `cpu`,
@@ -6716,8 +6725,8 @@ type CallInfo struct {
 	// export traces.
 	TraceId string `protobuf:"bytes,70,opt,name=trace_id,json=traceId,proto3" json:"trace_id,omitempty"`
 	// Why the call is waiting outside its mailbox: `delayed` (it is not due yet), `follower` (it will
-	// share another call's outcome), `suspended` (a durable function is waiting) or `ask` (it waits for
-	// a reply). Empty otherwise.
+	// share another call's outcome), `suspended` (a durable function is waiting), `ask` (it waits for
+	// a reply) or `version` (it waits for a slot of its version). Empty otherwise.
 	Held string `protobuf:"bytes,80,opt,name=held,proto3" json:"held,omitempty"`
 	// For a delayed call, when it is or was due, in Unix microseconds.
 	NotBefore int64        `protobuf:"varint,81,opt,name=not_before,json=notBefore,proto3" json:"not_before,omitempty"`
@@ -9124,8 +9133,11 @@ type ObjectResponse struct {
 	TransferredSchedules int64 `protobuf:"varint,241,opt,name=transferred_schedules,json=transferredSchedules,proto3" json:"transferred_schedules,omitempty"`
 	// The number of named schedules that have stopped, because their owner was deleted. Set by Delete.
 	StoppedSchedules int64 `protobuf:"varint,242,opt,name=stopped_schedules,json=stoppedSchedules,proto3" json:"stopped_schedules,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The versions that a processor's external nodes have brought, newest first. Set by Get and
+	// Watch.
+	Versions      []*VersionStatus `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ObjectResponse) Reset() {
@@ -9256,6 +9268,132 @@ func (x *ObjectResponse) GetStoppedSchedules() int64 {
 	return 0
 }
 
+func (x *ObjectResponse) GetVersions() []*VersionStatus {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+// One version of a processor's code on external nodes.
+type VersionStatus struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The version, as `LABEL~HASH`, or a git commit that calls are still pinned to.
+	Version string `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	// One of `current`, `canary`, `waiting`, `held`, `rejected` or `old`.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// Why the version is not current.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The names of the nodes that are up and have this version.
+	Nodes []string `protobuf:"bytes,4,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// The number of those nodes that count toward a takeover.
+	Ready int32 `protobuf:"varint,5,opt,name=ready,proto3" json:"ready,omitempty"`
+	// The number of unfinished calls that are pinned to the version. Set by Get, unless the
+	// processor's partition is unavailable.
+	Pinned int64 `protobuf:"varint,6,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	// The number of those calls that have stalled.
+	Stalled int64 `protobuf:"varint,7,opt,name=stalled,proto3" json:"stalled,omitempty"`
+	// When the version first arrived, in Unix microseconds, or 0 if that is not recorded.
+	Arrived int64 `protobuf:"varint,8,opt,name=arrived,proto3" json:"arrived,omitempty"`
+	// A problem that does not stop the version.
+	Warning       string `protobuf:"bytes,9,opt,name=warning,proto3" json:"warning,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VersionStatus) Reset() {
+	*x = VersionStatus{}
+	mi := &file_messages_api_proto_msgTypes[111]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VersionStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VersionStatus) ProtoMessage() {}
+
+func (x *VersionStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[111]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
+func (*VersionStatus) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
+}
+
+func (x *VersionStatus) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *VersionStatus) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *VersionStatus) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *VersionStatus) GetNodes() []string {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *VersionStatus) GetReady() int32 {
+	if x != nil {
+		return x.Ready
+	}
+	return 0
+}
+
+func (x *VersionStatus) GetPinned() int64 {
+	if x != nil {
+		return x.Pinned
+	}
+	return 0
+}
+
+func (x *VersionStatus) GetStalled() int64 {
+	if x != nil {
+		return x.Stalled
+	}
+	return 0
+}
+
+func (x *VersionStatus) GetArrived() int64 {
+	if x != nil {
+		return x.Arrived
+	}
+	return 0
+}
+
+func (x *VersionStatus) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
 type ListRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
@@ -9274,7 +9412,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9286,7 +9424,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9299,7 +9437,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -9352,7 +9490,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9364,7 +9502,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9377,7 +9515,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -9429,7 +9567,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9441,7 +9579,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9454,7 +9592,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -9507,7 +9645,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9519,7 +9657,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9532,7 +9670,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -9564,7 +9702,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9576,7 +9714,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9589,7 +9727,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -9638,7 +9776,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9650,7 +9788,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9663,7 +9801,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Project) GetFile() string {
@@ -9714,7 +9852,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9726,7 +9864,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9739,7 +9877,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -9797,7 +9935,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9809,7 +9947,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9822,7 +9960,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -9868,7 +10006,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9880,7 +10018,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9893,7 +10031,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -9980,7 +10118,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9992,7 +10130,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10005,7 +10143,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -10041,7 +10179,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10053,7 +10191,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10066,7 +10204,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -10102,7 +10240,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10114,7 +10252,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10127,7 +10265,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -10177,7 +10315,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10189,7 +10327,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10202,7 +10340,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -10268,7 +10406,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10280,7 +10418,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10293,7 +10431,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -10475,7 +10613,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10487,7 +10625,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10500,7 +10638,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -10608,7 +10746,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10620,7 +10758,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10633,7 +10771,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -10701,7 +10839,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10713,7 +10851,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10726,7 +10864,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -10876,7 +11014,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10888,7 +11026,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10901,7 +11039,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -10972,7 +11110,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10984,7 +11122,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10997,7 +11135,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -11043,7 +11181,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11055,7 +11193,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11068,7 +11206,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 type NetworkInfo struct {
@@ -11103,14 +11241,17 @@ type NetworkInfo struct {
 	// The number of added partitions that are not ready yet. They are not listed in `groups`.
 	PendingPartitions uint32 `protobuf:"varint,100,opt,name=pending_partitions,json=pendingPartitions,proto3" json:"pending_partitions,omitempty"`
 	// The progress of the continuous backup. It is absent if the network has none.
-	Backup        *BackupStatus `protobuf:"bytes,240,opt,name=backup,proto3" json:"backup,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Backup *BackupStatus `protobuf:"bytes,240,opt,name=backup,proto3" json:"backup,omitempty"`
+	// The current and previous versions of external processors that support a lower feature level
+	// than a server, each as `PROCESSOR VERSION`. The network's level cannot rise above theirs.
+	OutdatedVersions []string `protobuf:"bytes,409,rep,name=outdated_versions,json=outdatedVersions,proto3" json:"outdated_versions,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11122,7 +11263,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11135,7 +11276,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -11264,6 +11405,13 @@ func (x *NetworkInfo) GetBackup() *BackupStatus {
 	return nil
 }
 
+func (x *NetworkInfo) GetOutdatedVersions() []string {
+	if x != nil {
+		return x.OutdatedVersions
+	}
+	return nil
+}
+
 type GroupInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The Raft group's number. Group 0 is the meta group.
@@ -11300,7 +11448,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11312,7 +11460,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11325,7 +11473,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -11443,7 +11591,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11455,7 +11603,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11468,7 +11616,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -11490,6 +11638,7 @@ type Explanation struct {
 	// `ordered`, `turn`, `running`, `leased`, `starting`, `no_leader`, `awaiting`, `delayed`,
 	// `follower`, `key_limit`, `key_rate`, `key_paused`, `debounce`, `suspended`, `stalled`,
 	// `disk_full`, `no_resource`, `quota` or `deadlock`.
+	// `no_resource`, `quota`, `version` or `deadlock`.
 	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	// A human-readable explanation.
 	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
@@ -11523,7 +11672,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11535,7 +11684,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11548,7 +11697,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Explanation) GetId() string {
@@ -11687,7 +11836,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11699,7 +11848,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11712,7 +11861,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -11774,7 +11923,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11786,7 +11935,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11799,7 +11948,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Notice) GetChannel() string {
@@ -11912,7 +12061,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11924,7 +12073,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11937,7 +12086,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -11964,7 +12113,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11976,7 +12125,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11989,7 +12138,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -12018,7 +12167,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12030,7 +12179,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12043,7 +12192,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -12089,7 +12238,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12101,7 +12250,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12114,7 +12263,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -12173,7 +12322,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12185,7 +12334,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12198,7 +12347,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -12241,7 +12390,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12253,7 +12402,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12266,7 +12415,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -12326,7 +12475,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12338,7 +12487,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12351,7 +12500,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -12388,7 +12537,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12400,7 +12549,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12413,7 +12562,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -12440,7 +12589,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12452,7 +12601,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12465,7 +12614,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -12492,7 +12641,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12504,7 +12653,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12517,7 +12666,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -12535,7 +12684,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12547,7 +12696,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12560,7 +12709,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 type ResumeRequest struct {
@@ -12571,7 +12720,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12583,7 +12732,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12596,7 +12745,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 type FinishUpgradeRequest struct {
@@ -12607,7 +12756,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12619,7 +12768,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12632,7 +12781,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 type LoginRequest struct {
@@ -12655,7 +12804,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12667,7 +12816,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12680,7 +12829,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -12733,7 +12882,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12745,7 +12894,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12758,7 +12907,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -12774,7 +12923,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12786,7 +12935,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12799,7 +12948,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -12829,7 +12978,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12841,7 +12990,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12854,7 +13003,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -12888,7 +13037,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12900,7 +13049,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12913,7 +13062,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Credential) GetToken() string {
@@ -12952,7 +13101,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12964,7 +13113,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12977,7 +13126,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 type Identity struct {
@@ -13004,7 +13153,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13016,7 +13165,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13029,7 +13178,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Identity) GetUser() string {
@@ -13102,7 +13251,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13114,7 +13263,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13127,7 +13276,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -13163,7 +13312,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13175,7 +13324,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13188,7 +13337,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -13235,7 +13384,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13247,7 +13396,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13260,7 +13409,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -13316,7 +13465,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13328,7 +13477,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13341,7 +13490,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -13370,7 +13519,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13382,7 +13531,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13395,7 +13544,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -13420,7 +13569,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13432,7 +13581,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13445,7 +13594,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -13470,7 +13619,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13482,7 +13631,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13495,7 +13644,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -13555,7 +13704,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13567,7 +13716,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13580,7 +13729,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -13624,7 +13773,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13636,7 +13785,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13649,7 +13798,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -13686,7 +13835,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13698,7 +13847,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13711,7 +13860,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -13767,7 +13916,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13779,7 +13928,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13792,7 +13941,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -13817,7 +13966,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13829,7 +13978,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13842,7 +13991,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 type RotateResponse struct {
@@ -13857,7 +14006,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13869,7 +14018,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13882,7 +14031,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -13909,7 +14058,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13921,7 +14070,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13934,7 +14083,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -13956,7 +14105,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13968,7 +14117,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13981,7 +14130,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -14010,7 +14159,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14022,7 +14171,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14035,7 +14184,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -14061,7 +14210,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14073,7 +14222,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14086,7 +14235,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -14108,7 +14257,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14120,7 +14269,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14133,7 +14282,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -14160,7 +14309,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14172,7 +14321,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14185,7 +14334,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -14217,7 +14366,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14229,7 +14378,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14242,7 +14391,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -14328,7 +14477,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14340,7 +14489,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14353,7 +14502,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -14481,7 +14630,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14493,7 +14642,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14506,7 +14655,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -14540,7 +14689,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14552,7 +14701,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14565,7 +14714,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -14604,7 +14753,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14616,7 +14765,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14629,7 +14778,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -14651,7 +14800,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14663,7 +14812,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14676,7 +14825,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -14736,7 +14885,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14748,7 +14897,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14761,7 +14910,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -14827,7 +14976,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14839,7 +14988,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14852,7 +15001,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -14889,7 +15038,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14901,7 +15050,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14914,7 +15063,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -14952,7 +15101,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14964,7 +15113,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14977,7 +15126,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -15028,7 +15177,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15040,7 +15189,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15053,7 +15202,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -15131,7 +15280,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15143,7 +15292,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15156,7 +15305,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -15224,7 +15373,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15236,7 +15385,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15249,7 +15398,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -15322,7 +15471,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15334,7 +15483,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15347,7 +15496,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -15383,7 +15532,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15395,7 +15544,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15408,7 +15557,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -15439,7 +15588,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15451,7 +15600,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15464,7 +15613,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -15496,7 +15645,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15508,7 +15657,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15521,7 +15670,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 type DescribeResponse struct {
@@ -15533,7 +15682,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15545,7 +15694,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15558,7 +15707,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -15580,7 +15729,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15592,7 +15741,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15605,7 +15754,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *TableInfo) GetName() string {
@@ -15644,7 +15793,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15656,7 +15805,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15669,7 +15818,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -15710,7 +15859,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15722,7 +15871,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15735,7 +15884,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -15758,7 +15907,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15770,7 +15919,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15783,7 +15932,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -15821,7 +15970,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15833,7 +15982,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15846,7 +15995,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -15892,7 +16041,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15904,7 +16053,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15917,7 +16066,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -15984,7 +16133,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15996,7 +16145,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16009,7 +16158,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 type ListFlowsResponse struct {
@@ -16023,7 +16172,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16035,7 +16184,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16048,7 +16197,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -16083,7 +16232,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16095,7 +16244,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16108,7 +16257,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -16159,7 +16308,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16171,7 +16320,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16184,7 +16333,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -16211,7 +16360,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16223,7 +16372,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16236,7 +16385,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -16256,7 +16405,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16268,7 +16417,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16281,7 +16430,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -16304,7 +16453,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16316,7 +16465,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16329,7 +16478,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Commit) GetHash() string {
@@ -16377,7 +16526,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16389,7 +16538,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16402,7 +16551,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -16443,7 +16592,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16455,7 +16604,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16468,7 +16617,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -16494,7 +16643,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16506,7 +16655,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16519,7 +16668,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -16560,7 +16709,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16572,7 +16721,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16585,7 +16734,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -16603,7 +16752,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16615,7 +16764,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16628,7 +16777,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 type ListRepositoriesResponse struct {
@@ -16641,7 +16790,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16653,7 +16802,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16666,7 +16815,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -16686,7 +16835,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16698,7 +16847,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16711,7 +16860,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -16729,7 +16878,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16741,7 +16890,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16754,7 +16903,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 type ListVersionsRequest struct {
@@ -16768,7 +16917,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16780,7 +16929,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16793,7 +16942,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -16820,7 +16969,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16832,7 +16981,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16845,7 +16994,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -16866,7 +17015,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16878,7 +17027,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16891,7 +17040,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -16922,7 +17071,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16934,7 +17083,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16947,7 +17096,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -16981,7 +17130,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16993,7 +17142,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17006,7 +17155,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -17026,7 +17175,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17038,7 +17187,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17051,7 +17200,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -17078,7 +17227,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17090,7 +17239,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17103,7 +17252,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -17144,7 +17293,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17156,7 +17305,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17169,7 +17318,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -17263,7 +17412,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17275,7 +17424,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17288,7 +17437,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *BlobShare) GetName() string {
@@ -17442,7 +17591,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"processors\x128\n" +
 	"\n" +
 	"schedulers\x18\x02 \x03(\v2\x18.flow.v1.SchedulerDemandR\n" +
-	"schedulers\"\x8f\x02\n" +
+	"schedulers\"\x89\x03\n" +
 	"\x0fProcessorDemand\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1c\n" +
 	"\tscheduler\x18\x02 \x01(\tR\tscheduler\x12\x1a\n" +
@@ -17454,7 +17603,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05quota\x18\b \x01(\tR\x05quota\x12\x16\n" +
 	"\x06silent\x18\t \x01(\bR\x06silent\x12\x16\n" +
 	"\x06target\x18\n" +
-	" \x01(\x05R\x06target\"\xc1\x02\n" +
+	" \x01(\x05R\x06target\x12=\n" +
+	"\x06demand\x18\x90\x03 \x03(\v2$.flow.v1.ProcessorDemand.DemandEntryR\x06demand\x1a9\n" +
+	"\vDemandEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xc1\x02\n" +
 	"\x0fSchedulerDemand\x12\x1c\n" +
 	"\tscheduler\x18\x01 \x01(\tR\tscheduler\x12<\n" +
 	"\x06demand\x18\x02 \x03(\v2$.flow.v1.SchedulerDemand.DemandEntryR\x06demand\x12B\n" +
@@ -18092,7 +18245,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12'\n" +
 	"\x05after\x18\x03 \x01(\v2\x11.flow.v1.PositionR\x05after\x12\x13\n" +
-	"\x04pins\x18\xf0\x01 \x01(\bR\x04pins\"\x8f\x04\n" +
+	"\x04pins\x18\xf0\x01 \x01(\bR\x04pins\"\xc4\x04\n" +
 	"\x0eObjectResponse\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12-\n" +
 	"\bposition\x18\x02 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
@@ -18108,7 +18261,18 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tcancelled\x18\x16 \x03(\tR\tcancelled\x12.\n" +
 	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\x124\n" +
 	"\x15transferred_schedules\x18\xf1\x01 \x01(\x03R\x14transferredSchedules\x12,\n" +
-	"\x11stopped_schedules\x18\xf2\x01 \x01(\x03R\x10stoppedSchedules\"\xa4\x01\n" +
+	"\x11stopped_schedules\x18\xf2\x01 \x01(\x03R\x10stoppedSchedules\x123\n" +
+	"\bversions\x18\x90\x03 \x03(\v2\x16.flow.v1.VersionStatusR\bversions\"\xe9\x01\n" +
+	"\rVersionStatus\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\tR\aversion\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05nodes\x18\x04 \x03(\tR\x05nodes\x12\x14\n" +
+	"\x05ready\x18\x05 \x01(\x05R\x05ready\x12\x16\n" +
+	"\x06pinned\x18\x06 \x01(\x03R\x06pinned\x12\x18\n" +
+	"\astalled\x18\a \x01(\x03R\astalled\x12\x18\n" +
+	"\aarrived\x18\b \x01(\x03R\aarrived\x12\x18\n" +
+	"\awarning\x18\t \x01(\tR\awarning\"\xa4\x01\n" +
 	"\vListRequest\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x05R\x04rows\x12\x1d\n" +
@@ -18268,7 +18432,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
 	"\x06target\x18\x04 \x01(\tR\x06target\x12\x1a\n" +
 	"\bargument\x18\x05 \x01(\tR\bargument\"\x13\n" +
-	"\x11GetNetworkRequest\"\xd2\x04\n" +
+	"\x11GetNetworkRequest\"\x80\x05\n" +
 	"\vNetworkInfo\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -18289,7 +18453,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tbackup_at\x18\x0e \x01(\x03R\bbackupAt\x12\x1b\n" +
 	"\tlevel_due\x18\x0f \x01(\x03R\blevelDue\x12-\n" +
 	"\x12pending_partitions\x18d \x01(\rR\x11pendingPartitions\x12.\n" +
-	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\"\xae\x03\n" +
+	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\x12,\n" +
+	"\x11outdated_versions\x18\x99\x03 \x03(\tR\x10outdatedVersions\"\xae\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -18860,7 +19025,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 235)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 237)
 var file_messages_api_proto_goTypes = []any{
 	(*GetEditionRequest)(nil),           // 0: flow.v1.GetEditionRequest
 	(*GetEditionResponse)(nil),          // 1: flow.v1.GetEditionResponse
@@ -18973,538 +19138,542 @@ var file_messages_api_proto_goTypes = []any{
 	(*DeleteRequest)(nil),               // 108: flow.v1.DeleteRequest
 	(*GetRequest)(nil),                  // 109: flow.v1.GetRequest
 	(*ObjectResponse)(nil),              // 110: flow.v1.ObjectResponse
-	(*ListRequest)(nil),                 // 111: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 112: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 113: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 114: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 115: flow.v1.InspectResponse
-	(*Project)(nil),                     // 116: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 117: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 118: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 119: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 120: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 121: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 122: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 123: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 124: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 125: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 126: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 127: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 128: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 129: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 130: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 131: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),                   // 132: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 133: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 134: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 135: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 136: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 137: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 138: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 139: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 140: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 141: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 142: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 143: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 144: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 145: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 146: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 147: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 148: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 149: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 150: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 151: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 152: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 153: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 154: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 155: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 156: flow.v1.Identity
-	(*CanRequest)(nil),                  // 157: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 158: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 159: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),         // 160: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 161: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 162: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 163: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 164: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 165: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 166: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 167: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 168: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 169: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 170: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 171: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 172: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 173: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 174: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 175: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 176: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 177: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 178: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 179: flow.v1.History
-	(*GetRatesRequest)(nil),             // 180: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 181: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 182: flow.v1.Minute
-	(*ExportRequest)(nil),               // 183: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 184: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 185: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 186: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 187: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 188: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 189: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 190: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 191: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 192: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 193: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 194: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 195: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 196: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 197: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 198: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 199: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 200: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 201: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 202: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 203: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 204: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 205: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 206: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 207: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 208: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 209: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 210: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 211: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 212: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 213: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 214: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 215: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 216: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 217: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 218: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 219: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 220: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 221: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 222: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 223: flow.v1.BlobShare
-	nil,                                 // 224: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 225: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 226: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 227: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 228: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 229: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 230: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 231: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 232: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 233: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 234: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 235: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 236: flow.v1.MapInfo
-	(*Turn)(nil),                        // 237: flow.v1.Turn
-	(*TurnInput)(nil),                   // 238: flow.v1.TurnInput
-	(*Code)(nil),                        // 239: flow.v1.Code
-	(FunctionKind)(0),                   // 240: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 241: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 242: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 243: flow.v1.Arrival
-	(*Failure)(nil),                     // 244: flow.v1.Failure
-	(*Event)(nil),                       // 245: flow.v1.Event
-	(*Arguments)(nil),                   // 246: flow.v1.Arguments
-	(*Awaited)(nil),                     // 247: flow.v1.Awaited
-	(*Progress)(nil),                    // 248: flow.v1.Progress
-	(*Object)(nil),                      // 249: flow.v1.Object
-	(Kind)(0),                           // 250: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 251: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 252: flow.v1.Processor
-	(*Function)(nil),                    // 253: flow.v1.Function
-	(*Point)(nil),                       // 254: flow.v1.Point
-	(*BackupStatus)(nil),                // 255: flow.v1.BackupStatus
-	(*SinkProgress)(nil),                // 256: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 257: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 258: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 259: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 260: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 261: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 262: flow.v1.MapPage
+	(*VersionStatus)(nil),               // 111: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 112: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 113: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 114: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 115: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 116: flow.v1.InspectResponse
+	(*Project)(nil),                     // 117: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 118: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 119: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 120: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 121: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 122: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 123: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 124: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 125: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 126: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 127: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 128: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 129: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 130: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 131: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 132: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),                   // 133: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 134: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 135: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 136: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 137: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 138: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 139: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 140: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 141: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 142: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 143: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 144: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 145: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 146: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 147: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 148: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 149: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 150: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 151: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 152: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 153: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 154: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 155: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 156: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 157: flow.v1.Identity
+	(*CanRequest)(nil),                  // 158: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 159: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 160: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),         // 161: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 162: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 163: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 164: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 165: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 166: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 167: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 168: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 169: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 170: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 171: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 172: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 173: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 174: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 175: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 176: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 177: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 178: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 179: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 180: flow.v1.History
+	(*GetRatesRequest)(nil),             // 181: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 182: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 183: flow.v1.Minute
+	(*ExportRequest)(nil),               // 184: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 185: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 186: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 187: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 188: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 189: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 190: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 191: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 192: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 193: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 194: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 195: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 196: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 197: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 198: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 199: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 200: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 201: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 202: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 203: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 204: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 205: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 206: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 207: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 208: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 209: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 210: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 211: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 212: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 213: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 214: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 215: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 216: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 217: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 218: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 219: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 220: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 221: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 222: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 223: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 224: flow.v1.BlobShare
+	nil,                                 // 225: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 226: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 227: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 228: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 229: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 230: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 231: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 232: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 233: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 234: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 235: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 236: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 237: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 238: flow.v1.MapInfo
+	(*Turn)(nil),                        // 239: flow.v1.Turn
+	(*TurnInput)(nil),                   // 240: flow.v1.TurnInput
+	(*Code)(nil),                        // 241: flow.v1.Code
+	(FunctionKind)(0),                   // 242: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 243: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 244: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 245: flow.v1.Arrival
+	(*Failure)(nil),                     // 246: flow.v1.Failure
+	(*Event)(nil),                       // 247: flow.v1.Event
+	(*Arguments)(nil),                   // 248: flow.v1.Arguments
+	(*Awaited)(nil),                     // 249: flow.v1.Awaited
+	(*Progress)(nil),                    // 250: flow.v1.Progress
+	(*Object)(nil),                      // 251: flow.v1.Object
+	(Kind)(0),                           // 252: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 253: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 254: flow.v1.Processor
+	(*Function)(nil),                    // 255: flow.v1.Function
+	(*Point)(nil),                       // 256: flow.v1.Point
+	(*BackupStatus)(nil),                // 257: flow.v1.BackupStatus
+	(*SinkProgress)(nil),                // 258: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 259: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 260: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 261: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 262: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 263: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 264: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	224, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	225, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	226, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	225, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	226, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	227, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
 	84,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	8,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	8,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	227, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	228, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	13,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	56,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	21,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	22,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	228, // 11: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	229, // 12: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
-	25,  // 13: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
-	26,  // 14: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
-	26,  // 15: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
-	27,  // 16: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
-	27,  // 17: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
-	30,  // 18: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
-	33,  // 19: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	44,  // 20: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	235, // 21: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	41,  // 22: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	33,  // 23: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	45,  // 24: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	236, // 25: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	84,  // 26: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	237, // 27: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	238, // 28: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	238, // 29: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	84,  // 30: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	239, // 31: flow.v1.Recording.code:type_name -> flow.v1.Code
-	237, // 32: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	237, // 33: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	239, // 34: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	53,  // 35: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	240, // 36: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	230, // 37: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	241, // 38: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	56,  // 39: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	241, // 40: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	56,  // 41: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	62,  // 42: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	57,  // 43: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	59,  // 44: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	64,  // 45: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	242, // 46: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	56,  // 47: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	66,  // 48: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	68,  // 49: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	84,  // 50: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	242, // 51: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	71,  // 52: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	56,  // 53: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	57,  // 54: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	72,  // 55: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	84,  // 56: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	242, // 57: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	73,  // 58: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	75,  // 59: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	243, // 60: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	84,  // 61: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	56,  // 62: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	83,  // 63: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	242, // 64: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	244, // 65: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	245, // 66: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	246, // 67: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	56,  // 68: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	247, // 69: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	248, // 70: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	240, // 71: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	241, // 72: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	87,  // 73: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	84,  // 74: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	231, // 75: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	92,  // 76: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	242, // 77: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	95,  // 78: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	242, // 79: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	56,  // 80: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	99,  // 81: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	84,  // 82: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	56,  // 83: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	102, // 84: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	57,  // 85: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	84,  // 86: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	84,  // 87: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	249, // 88: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	250, // 89: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	249, // 90: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	250, // 91: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	250, // 92: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	56,  // 93: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	249, // 94: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	56,  // 95: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	249, // 96: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	249, // 97: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	74,  // 98: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	251, // 99: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	250, // 100: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	56,  // 101: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	249, // 102: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	56,  // 103: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	252, // 104: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	253, // 105: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	116, // 106: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	124, // 107: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	232, // 108: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	127, // 109: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	129, // 110: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	128, // 111: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	134, // 112: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	75,  // 113: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	254, // 114: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	249, // 115: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	132, // 116: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	255, // 117: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	256, // 118: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	84,  // 119: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	139, // 120: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	140, // 121: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	143, // 122: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	143, // 123: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	84,  // 124: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	140, // 125: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	56,  // 126: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	164, // 127: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	165, // 128: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	165, // 129: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	250, // 130: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	257, // 131: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	176, // 132: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	177, // 133: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	233, // 134: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	182, // 135: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	196, // 136: flow.v1.History.rates:type_name -> flow.v1.Rates
-	185, // 137: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	56,  // 138: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	250, // 139: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	185, // 140: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	188, // 141: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	56,  // 142: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	250, // 143: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	189, // 144: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	194, // 145: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	195, // 146: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	234, // 147: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	199, // 148: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	202, // 149: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	258, // 150: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	206, // 151: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	259, // 152: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	260, // 153: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	261, // 154: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	218, // 155: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	220, // 156: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	254, // 157: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	223, // 158: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	223, // 159: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	223, // 160: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	57,  // 161: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	57,  // 162: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	59,  // 163: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	61,  // 164: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	65,  // 165: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	69,  // 166: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	72,  // 167: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	76,  // 168: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	77,  // 169: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	79,  // 170: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	98,  // 171: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	101, // 172: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	104, // 173: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	80,  // 174: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	81,  // 175: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	85,  // 176: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	197, // 177: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	88,  // 178: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	89,  // 179: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	90,  // 180: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	93,  // 181: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	96,  // 182: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	133, // 183: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	135, // 184: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	137, // 185: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	141, // 186: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	0,   // 187: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	106, // 188: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	107, // 189: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	108, // 190: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	109, // 191: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	111, // 192: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	109, // 193: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	113, // 194: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	114, // 195: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	117, // 196: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	119, // 197: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	120, // 198: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	121, // 199: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	122, // 200: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	125, // 201: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	130, // 202: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	174, // 203: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	178, // 204: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	180, // 205: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	200, // 206: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	203, // 207: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	204, // 208: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	215, // 209: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	207, // 210: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	209, // 211: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	211, // 212: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	213, // 213: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	217, // 214: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	221, // 215: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	144, // 216: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	146, // 217: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	147, // 218: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	148, // 219: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	149, // 220: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	150, // 221: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	151, // 222: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	153, // 223: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	155, // 224: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	157, // 225: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	159, // 226: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	160, // 227: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	170, // 228: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	172, // 229: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	166, // 230: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	168, // 231: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	162, // 232: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	14,  // 233: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	15,  // 234: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	15,  // 235: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	16,  // 236: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	16,  // 237: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	17,  // 238: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	9,   // 239: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	6,   // 240: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	57,  // 241: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	11,  // 242: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	2,   // 243: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	4,   // 244: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	31,  // 245: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	34,  // 246: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	35,  // 247: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	37,  // 248: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	38,  // 249: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	39,  // 250: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	42,  // 251: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	43,  // 252: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	46,  // 253: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	47,  // 254: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	49,  // 255: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	51,  // 256: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	54,  // 257: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	23,  // 258: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	23,  // 259: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	28,  // 260: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	19,  // 261: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	190, // 262: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	192, // 263: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	183, // 264: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	186, // 265: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	186, // 266: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	84,  // 267: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	58,  // 268: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	60,  // 269: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	63,  // 270: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	67,  // 271: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	70,  // 272: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	73,  // 273: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	84,  // 274: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	78,  // 275: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	84,  // 276: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	100, // 277: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	103, // 278: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	105, // 279: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	84,  // 280: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	82,  // 281: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	86,  // 282: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	198, // 283: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	87,  // 284: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	87,  // 285: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	91,  // 286: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	94,  // 287: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	97,  // 288: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	134, // 289: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	136, // 290: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	138, // 291: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	142, // 292: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	1,   // 293: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	110, // 294: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	110, // 295: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	110, // 296: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	110, // 297: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	112, // 298: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	110, // 299: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	110, // 300: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	115, // 301: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	118, // 302: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	124, // 303: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	124, // 304: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	124, // 305: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	123, // 306: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	126, // 307: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	131, // 308: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	175, // 309: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	179, // 310: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	181, // 311: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	201, // 312: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	110, // 313: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	205, // 314: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	216, // 315: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	208, // 316: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	210, // 317: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	212, // 318: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	214, // 319: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	124, // 320: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	222, // 321: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	145, // 322: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	110, // 323: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	110, // 324: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	110, // 325: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	110, // 326: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	154, // 327: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	152, // 328: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	154, // 329: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	156, // 330: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	158, // 331: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	154, // 332: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	161, // 333: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	171, // 334: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	173, // 335: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	167, // 336: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	169, // 337: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	163, // 338: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	58,  // 339: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	84,  // 340: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	84,  // 341: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	84,  // 342: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	58,  // 343: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	18,  // 344: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	10,  // 345: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	7,   // 346: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	7,   // 347: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	12,  // 348: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	3,   // 349: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	5,   // 350: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	32,  // 351: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	33,  // 352: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	36,  // 353: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	44,  // 354: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	262, // 355: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	40,  // 356: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	44,  // 357: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	44,  // 358: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	48,  // 359: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	48,  // 360: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	50,  // 361: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	52,  // 362: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	55,  // 363: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	24,  // 364: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	24,  // 365: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	29,  // 366: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	20,  // 367: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	191, // 368: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	193, // 369: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	184, // 370: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	187, // 371: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	187, // 372: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	267, // [267:373] is the sub-list for method output_type
-	161, // [161:267] is the sub-list for method input_type
-	161, // [161:161] is the sub-list for extension type_name
-	161, // [161:161] is the sub-list for extension extendee
-	0,   // [0:161] is the sub-list for field type_name
+	229, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	230, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	231, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	25,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
+	26,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
+	26,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
+	27,  // 17: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
+	27,  // 18: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
+	30,  // 19: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
+	33,  // 20: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	44,  // 21: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	237, // 22: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	41,  // 23: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	33,  // 24: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	45,  // 25: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	238, // 26: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	84,  // 27: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	239, // 28: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	240, // 29: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	240, // 30: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	84,  // 31: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	241, // 32: flow.v1.Recording.code:type_name -> flow.v1.Code
+	239, // 33: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	239, // 34: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	241, // 35: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	53,  // 36: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	242, // 37: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	232, // 38: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	243, // 39: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	56,  // 40: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	243, // 41: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	56,  // 42: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	62,  // 43: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	57,  // 44: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	59,  // 45: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	64,  // 46: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	244, // 47: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	56,  // 48: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	66,  // 49: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	68,  // 50: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	84,  // 51: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	244, // 52: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	71,  // 53: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	56,  // 54: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	57,  // 55: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	72,  // 56: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	84,  // 57: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	244, // 58: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	73,  // 59: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	75,  // 60: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	245, // 61: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	84,  // 62: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	56,  // 63: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	83,  // 64: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	244, // 65: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	246, // 66: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	247, // 67: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	248, // 68: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	56,  // 69: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	249, // 70: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	250, // 71: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	242, // 72: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	243, // 73: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	87,  // 74: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	84,  // 75: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	233, // 76: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	92,  // 77: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	244, // 78: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	95,  // 79: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	244, // 80: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	56,  // 81: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	99,  // 82: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	84,  // 83: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	56,  // 84: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	102, // 85: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	57,  // 86: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	84,  // 87: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	84,  // 88: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	251, // 89: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	252, // 90: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	251, // 91: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	252, // 92: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	252, // 93: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	56,  // 94: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	251, // 95: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	56,  // 96: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	251, // 97: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	251, // 98: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	74,  // 99: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	253, // 100: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	111, // 101: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	252, // 102: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	56,  // 103: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	251, // 104: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	56,  // 105: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	254, // 106: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	255, // 107: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	117, // 108: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	125, // 109: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	234, // 110: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	128, // 111: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	130, // 112: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	129, // 113: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	135, // 114: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	75,  // 115: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	256, // 116: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	251, // 117: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	133, // 118: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	257, // 119: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	258, // 120: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	84,  // 121: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	140, // 122: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	141, // 123: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	144, // 124: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	144, // 125: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	84,  // 126: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	141, // 127: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	56,  // 128: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	165, // 129: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	166, // 130: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	166, // 131: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	252, // 132: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	259, // 133: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	177, // 134: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	178, // 135: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	235, // 136: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	183, // 137: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	197, // 138: flow.v1.History.rates:type_name -> flow.v1.Rates
+	186, // 139: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	56,  // 140: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	252, // 141: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	186, // 142: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	189, // 143: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	56,  // 144: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	252, // 145: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	190, // 146: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	195, // 147: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	196, // 148: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	236, // 149: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	200, // 150: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	203, // 151: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	260, // 152: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	207, // 153: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	261, // 154: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	262, // 155: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	263, // 156: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	219, // 157: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	221, // 158: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	256, // 159: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	224, // 160: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	224, // 161: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	224, // 162: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	57,  // 163: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	57,  // 164: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	59,  // 165: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	61,  // 166: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	65,  // 167: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	69,  // 168: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	72,  // 169: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	76,  // 170: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	77,  // 171: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	79,  // 172: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	98,  // 173: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	101, // 174: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	104, // 175: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	80,  // 176: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	81,  // 177: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	85,  // 178: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	198, // 179: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	88,  // 180: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	89,  // 181: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	90,  // 182: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	93,  // 183: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	96,  // 184: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	134, // 185: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	136, // 186: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	138, // 187: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	142, // 188: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 189: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	106, // 190: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	107, // 191: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	108, // 192: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	109, // 193: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	112, // 194: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	109, // 195: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	114, // 196: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	115, // 197: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	118, // 198: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	120, // 199: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	121, // 200: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	122, // 201: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	123, // 202: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	126, // 203: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	131, // 204: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	175, // 205: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	179, // 206: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	181, // 207: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	201, // 208: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	204, // 209: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	205, // 210: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	216, // 211: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	208, // 212: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	210, // 213: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	212, // 214: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	214, // 215: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	218, // 216: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	222, // 217: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	145, // 218: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	147, // 219: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	148, // 220: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	149, // 221: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	150, // 222: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	151, // 223: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	152, // 224: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	154, // 225: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	156, // 226: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	158, // 227: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	160, // 228: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	161, // 229: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	171, // 230: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	173, // 231: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	167, // 232: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	169, // 233: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	163, // 234: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 235: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 236: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 237: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 238: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	16,  // 239: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	17,  // 240: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	9,   // 241: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 242: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	57,  // 243: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 244: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 245: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 246: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	31,  // 247: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	34,  // 248: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	35,  // 249: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	37,  // 250: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	38,  // 251: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	39,  // 252: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	42,  // 253: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	43,  // 254: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	46,  // 255: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	47,  // 256: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	49,  // 257: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	51,  // 258: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	54,  // 259: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	23,  // 260: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	23,  // 261: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	28,  // 262: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	19,  // 263: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	191, // 264: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	193, // 265: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	184, // 266: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	187, // 267: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	187, // 268: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	84,  // 269: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	58,  // 270: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	60,  // 271: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	63,  // 272: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	67,  // 273: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	70,  // 274: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	73,  // 275: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	84,  // 276: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	78,  // 277: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	84,  // 278: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	100, // 279: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	103, // 280: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	105, // 281: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	84,  // 282: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	82,  // 283: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	86,  // 284: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	199, // 285: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	87,  // 286: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	87,  // 287: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	91,  // 288: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	94,  // 289: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	97,  // 290: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	135, // 291: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	137, // 292: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	139, // 293: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	143, // 294: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 295: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	110, // 296: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	110, // 297: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	110, // 298: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	110, // 299: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	113, // 300: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	110, // 301: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	110, // 302: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	116, // 303: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	119, // 304: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	125, // 305: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	125, // 306: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	125, // 307: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	124, // 308: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	127, // 309: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	132, // 310: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	176, // 311: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	180, // 312: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	182, // 313: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	202, // 314: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	110, // 315: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	206, // 316: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	217, // 317: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	209, // 318: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	211, // 319: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	213, // 320: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	215, // 321: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	125, // 322: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	223, // 323: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	146, // 324: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	110, // 325: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	110, // 326: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	110, // 327: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	110, // 328: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	155, // 329: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	153, // 330: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	155, // 331: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	157, // 332: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	159, // 333: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	155, // 334: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	162, // 335: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	172, // 336: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	174, // 337: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	168, // 338: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	170, // 339: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	164, // 340: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	58,  // 341: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	84,  // 342: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	84,  // 343: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	84,  // 344: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	58,  // 345: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	18,  // 346: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	10,  // 347: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 348: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 349: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 350: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 351: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 352: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	32,  // 353: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	33,  // 354: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	36,  // 355: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	44,  // 356: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	264, // 357: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	40,  // 358: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	44,  // 359: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	44,  // 360: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	48,  // 361: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	48,  // 362: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	50,  // 363: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	52,  // 364: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	55,  // 365: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	24,  // 366: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	24,  // 367: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	29,  // 368: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	20,  // 369: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	192, // 370: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	194, // 371: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	185, // 372: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	188, // 373: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	188, // 374: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	269, // [269:375] is the sub-list for method output_type
+	163, // [163:269] is the sub-list for method input_type
+	163, // [163:163] is the sub-list for extension type_name
+	163, // [163:163] is the sub-list for extension extendee
+	0,   // [0:163] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -19525,16 +19694,16 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[69].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[84].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[107].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[119].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[127].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[181].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[120].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[128].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[182].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   235,
+			NumMessages:   237,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

@@ -27,7 +27,9 @@ const (
 func (p *Processor) AppRevision() uint64 { return max(p.GetRestarted(), p.GetSecretsChanged()) }
 
 // HasManifest reports whether a processor's tasks and sockets follow the manifests of its workers.
-func (p *Processor) HasManifest() bool { return p.GetApp() != "" || p.GetManageSockets() }
+func (p *Processor) HasManifest() bool {
+	return p.GetApp() != "" || p.GetManageSockets() || p.GetExternal()
+}
 
 // CeleryResultsClass is the actor class in which elasticcode.celery stores its results.
 const CeleryResultsClass = "CeleryResults"

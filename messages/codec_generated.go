@@ -929,6 +929,12 @@ func appendCall(b []byte, m *Call) []byte {
 	if len(m.SeenEntries) > 0 {
 		b = wire.Element(b, 310, m.SeenEntries)
 	}
+	if len(m.NeededVersion) > 0 {
+		b = wire.Element(b, 400, m.NeededVersion)
+	}
+	if len(m.TriedVersion) > 0 {
+		b = wire.Element(b, 401, m.TriedVersion)
+	}
 	if len(m.SameCommit) > 0 {
 		b = wire.Element(b, 411, m.SameCommit)
 	}
@@ -956,7 +962,7 @@ func validCall(m *Call) bool {
 		wire.Valid(m.Tags...) &&
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
-		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetSameCommit())
+		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit())
 }
 
 func appendEvent(b []byte, m *Event) []byte {
@@ -1684,6 +1690,12 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if len(m.SeenEntries) > 0 {
 		b = wire.Element(b, 310, m.SeenEntries)
 	}
+	if len(m.NeededVersion) > 0 {
+		b = wire.Element(b, 400, m.NeededVersion)
+	}
+	if len(m.TriedVersion) > 0 {
+		b = wire.Element(b, 401, m.TriedVersion)
+	}
 	if len(m.SameCommit) > 0 {
 		b = wire.Element(b, 411, m.SameCommit)
 	}
@@ -2186,6 +2198,10 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.LeftHome = r.varint() != 0
 		case 310<<3 | text:
 			m.SeenEntries = r.bytes()
+		case 400<<3 | text:
+			m.NeededVersion = r.string()
+		case 401<<3 | text:
+			m.TriedVersion = r.string()
 		case 411<<3 | text:
 			m.SameCommit = r.string()
 		default:

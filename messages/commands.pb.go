@@ -105,6 +105,7 @@ const (
 	Hold_HOLD_SUSPENDED Hold = 3 // it is a durable call between two turns
 	Hold_HOLD_STALLED   Hold = 4 // it is a step whose durable function could not be replayed
 	Hold_HOLD_ASK       Hold = 5 // it is an ask, which a reply completes
+	Hold_HOLD_VERSION   Hold = 6 // it waits for a slot of the version that it is pinned to
 )
 
 // Enum value maps for Hold.
@@ -116,6 +117,7 @@ var (
 		3: "HOLD_SUSPENDED",
 		4: "HOLD_STALLED",
 		5: "HOLD_ASK",
+		6: "HOLD_VERSION",
 	}
 	Hold_value = map[string]int32{
 		"HOLD_NONE":      0,
@@ -124,6 +126,7 @@ var (
 		"HOLD_SUSPENDED": 3,
 		"HOLD_STALLED":   4,
 		"HOLD_ASK":       5,
+		"HOLD_VERSION":   6,
 	}
 )
 
@@ -1070,6 +1073,8 @@ type Call struct {
 	After         string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                                       // while the call runs ahead: the attempt that it follows, as CALL/ATTEMPT
 	LeftHome      bool                   `protobuf:"varint,292,opt,name=left_home,json=leftHome,proto3" json:"left_home,omitempty"`                // the home of the call's actor has released the call
 	SameCommit    string                 `protobuf:"bytes,411,opt,name=same_commit,json=sameCommit,proto3" json:"same_commit,omitempty"`           // the commit that a rerun must use; from LevelSameCode on
+	NeededVersion string                 `protobuf:"bytes,400,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"`  // the version that it waits for, with HOLD_VERSION or while it is stalled
+	TriedVersion  string                 `protobuf:"bytes,401,opt,name=tried_version,json=triedVersion,proto3" json:"tried_version,omitempty"`     // the code on which such a stalled call did not replay
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1674,6 +1679,20 @@ func (x *Call) GetLeftHome() bool {
 func (x *Call) GetSameCommit() string {
 	if x != nil {
 		return x.SameCommit
+	}
+	return ""
+}
+
+func (x *Call) GetNeededVersion() string {
+	if x != nil {
+		return x.NeededVersion
+	}
+	return ""
+}
+
+func (x *Call) GetTriedVersion() string {
+	if x != nil {
+		return x.TriedVersion
 	}
 	return ""
 }
@@ -5873,6 +5892,8 @@ type ConfigureProcessor struct {
 	Strict        bool                   `protobuf:"varint,80,opt,name=strict,proto3" json:"strict,omitempty"`                            // no slot gets a call while more than concurrency slots hold calls
 	Canary        *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`                            // from LevelRollouts on
 	RolledBack    bool                   `protobuf:"varint,211,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"` // a rollback deployed the commit; from LevelCanaryEvidence on
+	Versions      []string               `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`                        // the versions other than the commit that have a ready node, sorted
+	Missing       []string               `protobuf:"bytes,401,rep,name=missing,proto3" json:"missing,omitempty"`                          // the retired functions that the current version lacks, sorted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6031,6 +6052,20 @@ func (x *ConfigureProcessor) GetRolledBack() bool {
 		return x.RolledBack
 	}
 	return false
+}
+
+func (x *ConfigureProcessor) GetVersions() []string {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+func (x *ConfigureProcessor) GetMissing() []string {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
 }
 
 // CanaryRoute selects the calls that run a processor's new commit before it is promoted.
@@ -10499,6 +10534,7 @@ type NodeInfo struct {
 	JoinToken     string                 `protobuf:"bytes,31,opt,name=join_token,json=joinToken,proto3" json:"join_token,omitempty"`           // id; the server that admits a worker node sets it
 	Zone          string                 `protobuf:"bytes,100,opt,name=zone,proto3" json:"zone,omitempty"`
 	Resources     map[string]uint32      `protobuf:"bytes,90,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // units that it offers, by resource
+	External      *ExternalCode          `protobuf:"bytes,400,opt,name=external,proto3" json:"external,omitempty"`                                                                             // from LevelExternal on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10732,6 +10768,13 @@ func (x *NodeInfo) GetZone() string {
 func (x *NodeInfo) GetResources() map[string]uint32 {
 	if x != nil {
 		return x.Resources
+	}
+	return nil
+}
+
+func (x *NodeInfo) GetExternal() *ExternalCode {
+	if x != nil {
+		return x.External
 	}
 	return nil
 }
@@ -12484,13 +12527,14 @@ func (*ModelChange_Delete) isModelChange_Change() {}
 
 // Report is what an agent says of its node: replaces what it said before.
 type Report struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Boot          uint64                 `protobuf:"varint,2,opt,name=boot,proto3" json:"boot,omitempty"`
-	Deployments   []*DeploymentReport    `protobuf:"bytes,3,rep,name=deployments,proto3" json:"deployments,omitempty"`
-	Workers       []*Object              `protobuf:"bytes,4,rep,name=workers,proto3" json:"workers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Node            string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Boot            uint64                 `protobuf:"varint,2,opt,name=boot,proto3" json:"boot,omitempty"`
+	Deployments     []*DeploymentReport    `protobuf:"bytes,3,rep,name=deployments,proto3" json:"deployments,omitempty"`
+	Workers         []*Object              `protobuf:"bytes,4,rep,name=workers,proto3" json:"workers,omitempty"`
+	VersionManifest *Manifest              `protobuf:"bytes,400,opt,name=version_manifest,json=versionManifest,proto3" json:"version_manifest,omitempty"` // of an external node, until the model has recorded that revision
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
@@ -12547,6 +12591,13 @@ func (x *Report) GetDeployments() []*DeploymentReport {
 func (x *Report) GetWorkers() []*Object {
 	if x != nil {
 		return x.Workers
+	}
+	return nil
+}
+
+func (x *Report) GetVersionManifest() *Manifest {
+	if x != nil {
+		return x.VersionManifest
 	}
 	return nil
 }
@@ -15550,7 +15601,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\x84\x12\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xd2\x12\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -15646,7 +15697,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
 	"\tleft_home\x18\xa4\x02 \x01(\bR\bleftHome\x12 \n" +
 	"\vsame_commit\x18\x9b\x03 \x01(\tR\n" +
-	"sameCommit\"\xa5\x04\n" +
+	"sameCommit\x12&\n" +
+	"\x0eneeded_version\x18\x90\x03 \x01(\tR\rneededVersion\x12$\n" +
+	"\rtried_version\x18\x91\x03 \x01(\tR\ftriedVersion\"\xa5\x04\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x16\n" +
@@ -16024,7 +16077,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x14\n" +
 	"\x05ahead\x18\x03 \x01(\x03R\x05ahead:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"+\n" +
 	"\vSetDiskHold\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xae\x04\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xe6\x04\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -16047,7 +16100,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06strict\x18P \x01(\bR\x06strict\x12-\n" +
 	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryRouteR\x06canary\x12 \n" +
 	"\vrolled_back\x18\xd3\x01 \x01(\bR\n" +
-	"rolledBack:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"l\n" +
+	"rolledBack\x12\x1b\n" +
+	"\bversions\x18\x90\x03 \x03(\tR\bversions\x12\x19\n" +
+	"\amissing\x18\x91\x03 \x03(\tR\amissing:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"l\n" +
 	"\vCanaryRoute\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\rR\x05share\x12!\n" +
@@ -16461,7 +16516,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x01(\rR\n" +
 	"partitions\x12+\n" +
-	"\afounder\x18\x04 \x01(\v2\x11.flow.v1.NodeInfoR\afounder:\f\x8a\xb5\x18\b\bd\x10\x02\x18\x00 \x01\"\xf7\x06\n" +
+	"\afounder\x18\x04 \x01(\v2\x11.flow.v1.NodeInfoR\afounder:\f\x8a\xb5\x18\b\bd\x10\x02\x18\x00 \x01\"\xab\a\n" +
 	"\bNodeInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -16495,7 +16550,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"join_token\x18\x1f \x01(\tR\tjoinToken\x12\x12\n" +
 	"\x04zone\x18d \x01(\tR\x04zone\x12>\n" +
-	"\tresources\x18Z \x03(\v2 .flow.v1.NodeInfo.ResourcesEntryR\tresources\x1a<\n" +
+	"\tresources\x18Z \x03(\v2 .flow.v1.NodeInfo.ResourcesEntryR\tresources\x122\n" +
+	"\bexternal\x18\x90\x03 \x01(\v2\x15.flow.v1.ExternalCodeR\bexternal\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"_\n" +
@@ -16632,12 +16688,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06update\x18\x02 \x01(\v2\x0f.flow.v1.UpdateH\x00R\x06update\x12)\n" +
 	"\x06delete\x18\x03 \x01(\v2\x0f.flow.v1.DeleteH\x00R\x06delete\x12\x16\n" +
 	"\x06expect\x18\x04 \x01(\x04R\x06expectB\b\n" +
-	"\x06change\"\xa6\x01\n" +
+	"\x06change\"\xe5\x01\n" +
 	"\x06Report\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12;\n" +
 	"\vdeployments\x18\x03 \x03(\v2\x19.flow.v1.DeploymentReportR\vdeployments\x12)\n" +
-	"\aworkers\x18\x04 \x03(\v2\x0f.flow.v1.ObjectR\aworkers:\f\x8a\xb5\x18\b\bk\x10\x02\x18\x00 \x01\"\x81\x03\n" +
+	"\aworkers\x18\x04 \x03(\v2\x0f.flow.v1.ObjectR\aworkers\x12=\n" +
+	"\x10version_manifest\x18\x90\x03 \x01(\v2\x11.flow.v1.ManifestR\x0fversionManifest:\f\x8a\xb5\x18\b\bk\x10\x02\x18\x00 \x01\"\x81\x03\n" +
 	"\x10DeploymentReport\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -16878,14 +16935,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"\x06FAILED\x10\x06\x12\r\n" +
 	"\tCANCELLED\x10\a\x12\v\n" +
-	"\aEXPIRED\x10\b*n\n" +
+	"\aEXPIRED\x10\b*\x80\x01\n" +
 	"\x04Hold\x12\r\n" +
 	"\tHOLD_NONE\x10\x00\x12\x10\n" +
 	"\fHOLD_DELAYED\x10\x01\x12\x11\n" +
 	"\rHOLD_FOLLOWER\x10\x02\x12\x12\n" +
 	"\x0eHOLD_SUSPENDED\x10\x03\x12\x10\n" +
 	"\fHOLD_STALLED\x10\x04\x12\f\n" +
-	"\bHOLD_ASK\x10\x05*b\n" +
+	"\bHOLD_ASK\x10\x05\x12\x10\n" +
+	"\fHOLD_VERSION\x10\x06*b\n" +
 	"\fArrivalState\x12\x13\n" +
 	"\x0fARRIVAL_WAITING\x10\x00\x12\x14\n" +
 	"\x10ARRIVAL_CONSUMED\x10\x01\x12\x10\n" +
@@ -17152,14 +17210,15 @@ var file_messages_commands_proto_goTypes = []any{
 	nil,                        // 180: flow.v1.NodeInfo.ResourcesEntry
 	(FunctionKind)(0),          // 181: flow.v1.FunctionKind
 	(*Code)(nil),               // 182: flow.v1.Code
-	(*Object)(nil),             // 183: flow.v1.Object
-	(*Setting)(nil),            // 184: flow.v1.Setting
-	(*Webhook)(nil),            // 185: flow.v1.Webhook
-	(ArgumentKind)(0),          // 186: flow.v1.ArgumentKind
-	(Kind)(0),                  // 187: flow.v1.Kind
-	(*StoredCommit)(nil),       // 188: flow.v1.StoredCommit
-	(*Socket)(nil),             // 189: flow.v1.Socket
-	(*BackupStatus)(nil),       // 190: flow.v1.BackupStatus
+	(*ExternalCode)(nil),       // 183: flow.v1.ExternalCode
+	(*Object)(nil),             // 184: flow.v1.Object
+	(*Setting)(nil),            // 185: flow.v1.Setting
+	(*Webhook)(nil),            // 186: flow.v1.Webhook
+	(ArgumentKind)(0),          // 187: flow.v1.ArgumentKind
+	(Kind)(0),                  // 188: flow.v1.Kind
+	(*StoredCommit)(nil),       // 189: flow.v1.StoredCommit
+	(*Socket)(nil),             // 190: flow.v1.Socket
+	(*BackupStatus)(nil),       // 191: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	11,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -17275,91 +17334,93 @@ var file_messages_commands_proto_depIdxs = []int32{
 	22,  // 110: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
 	113, // 111: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
 	180, // 112: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	113, // 113: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	183, // 114: flow.v1.Create.object:type_name -> flow.v1.Object
-	120, // 115: flow.v1.Create.functions:type_name -> flow.v1.Function
-	171, // 116: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	119, // 117: flow.v1.Create.by:type_name -> flow.v1.By
-	121, // 118: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	181, // 119: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	184, // 120: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	185, // 121: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	186, // 122: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	187, // 123: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	183, // 124: flow.v1.Update.object:type_name -> flow.v1.Object
-	120, // 125: flow.v1.Update.functions:type_name -> flow.v1.Function
-	171, // 126: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	119, // 127: flow.v1.Update.by:type_name -> flow.v1.By
-	129, // 128: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	187, // 129: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	119, // 130: flow.v1.Delete.by:type_name -> flow.v1.By
-	188, // 131: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	119, // 132: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	119, // 133: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	119, // 134: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	187, // 135: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	119, // 136: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	147, // 137: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	189, // 138: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	189, // 139: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	129, // 140: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	119, // 141: flow.v1.Rollback.by:type_name -> flow.v1.By
-	133, // 142: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	138, // 143: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	119, // 144: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	136, // 145: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	137, // 146: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	118, // 147: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	122, // 148: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	123, // 149: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	140, // 150: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	183, // 151: flow.v1.Report.workers:type_name -> flow.v1.Object
-	170, // 152: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	145, // 153: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	190, // 154: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	145, // 155: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	8,   // 156: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	148, // 157: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	147, // 158: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	152, // 159: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	153, // 160: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	155, // 161: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	156, // 162: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	150, // 163: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	151, // 164: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	79,  // 165: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	175, // 166: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	149, // 167: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 168: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	183, // 169: flow.v1.Changed.object:type_name -> flow.v1.Object
-	154, // 170: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	183, // 171: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 172: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	14,  // 173: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	14,  // 174: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	10,  // 175: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	9,   // 176: flow.v1.Start.again:type_name -> flow.v1.Again
-	182, // 177: flow.v1.Start.code:type_name -> flow.v1.Code
-	181, // 178: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	108, // 179: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	162, // 180: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	161, // 181: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	161, // 182: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	69,  // 183: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	14,  // 184: flow.v1.Ended.call:type_name -> flow.v1.Call
-	120, // 185: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	171, // 186: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	189, // 187: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	173, // 188: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	173, // 189: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	174, // 190: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	174, // 191: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	174, // 192: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	193, // [193:193] is the sub-list for method output_type
-	193, // [193:193] is the sub-list for method input_type
-	193, // [193:193] is the sub-list for extension type_name
-	193, // [193:193] is the sub-list for extension extendee
-	0,   // [0:193] is the sub-list for field type_name
+	183, // 113: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	113, // 114: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	184, // 115: flow.v1.Create.object:type_name -> flow.v1.Object
+	120, // 116: flow.v1.Create.functions:type_name -> flow.v1.Function
+	171, // 117: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	119, // 118: flow.v1.Create.by:type_name -> flow.v1.By
+	121, // 119: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	181, // 120: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	185, // 121: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	186, // 122: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	187, // 123: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	188, // 124: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	184, // 125: flow.v1.Update.object:type_name -> flow.v1.Object
+	120, // 126: flow.v1.Update.functions:type_name -> flow.v1.Function
+	171, // 127: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	119, // 128: flow.v1.Update.by:type_name -> flow.v1.By
+	129, // 129: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	188, // 130: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	119, // 131: flow.v1.Delete.by:type_name -> flow.v1.By
+	189, // 132: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	119, // 133: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	119, // 134: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	119, // 135: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	188, // 136: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	119, // 137: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	147, // 138: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	190, // 139: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	190, // 140: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	129, // 141: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	119, // 142: flow.v1.Rollback.by:type_name -> flow.v1.By
+	133, // 143: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	138, // 144: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	119, // 145: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	136, // 146: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	137, // 147: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	118, // 148: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	122, // 149: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	123, // 150: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	140, // 151: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	184, // 152: flow.v1.Report.workers:type_name -> flow.v1.Object
+	170, // 153: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	170, // 154: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	145, // 155: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	191, // 156: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	145, // 157: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	8,   // 158: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	148, // 159: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	147, // 160: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	152, // 161: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	153, // 162: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	155, // 163: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	156, // 164: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	150, // 165: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	151, // 166: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	79,  // 167: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	175, // 168: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	149, // 169: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 170: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	184, // 171: flow.v1.Changed.object:type_name -> flow.v1.Object
+	154, // 172: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	184, // 173: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 174: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	14,  // 175: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	14,  // 176: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	10,  // 177: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	9,   // 178: flow.v1.Start.again:type_name -> flow.v1.Again
+	182, // 179: flow.v1.Start.code:type_name -> flow.v1.Code
+	181, // 180: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	108, // 181: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	162, // 182: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	161, // 183: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	161, // 184: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	69,  // 185: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	14,  // 186: flow.v1.Ended.call:type_name -> flow.v1.Call
+	120, // 187: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	171, // 188: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	190, // 189: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	173, // 190: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	173, // 191: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	174, // 192: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	174, // 193: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	174, // 194: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	195, // [195:195] is the sub-list for method output_type
+	195, // [195:195] is the sub-list for method input_type
+	195, // [195:195] is the sub-list for extension type_name
+	195, // [195:195] is the sub-list for extension extendee
+	0,   // [0:195] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }

@@ -1132,7 +1132,10 @@ type Processor struct {
 	// none.
 	PreviousCommit string `protobuf:"bytes,214,opt,name=previous_commit,json=previousCommit,proto3" json:"previous_commit,omitempty"`
 	// Whether the latest change of the code was a rollback. Another rollback then has no effect.
-	RolledBack    bool `protobuf:"varint,215,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"`
+	RolledBack bool `protobuf:"varint,215,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"`
+	// If true, the processor runs the code that its external nodes bring. `resolvedCommit` is then a
+	// version, as `LABEL~HASH`. An app that was deployed from git serves until a version is ready.
+	External      bool `protobuf:"varint,400,opt,name=external,proto3" json:"external,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1737,6 +1740,13 @@ func (x *Processor) GetPreviousCommit() string {
 func (x *Processor) GetRolledBack() bool {
 	if x != nil {
 		return x.RolledBack
+	}
+	return false
+}
+
+func (x *Processor) GetExternal() bool {
+	if x != nil {
+		return x.External
 	}
 	return false
 }
@@ -3235,7 +3245,9 @@ type Node struct {
 	// The failure domain that the node was started with, such as a cloud availability zone.
 	Zone string `protobuf:"bytes,100,opt,name=zone,proto3" json:"zone,omitempty"`
 	// The number of units that the node offers of each named resource, such as `{"gpu": 4}`.
-	Resources     map[string]uint32 `protobuf:"bytes,90,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	Resources map[string]uint32 `protobuf:"bytes,90,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The code that an external node has brought. Unset for other nodes.
+	External      *ExternalCode `protobuf:"bytes,400,opt,name=external,proto3" json:"external,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3431,6 +3443,122 @@ func (x *Node) GetResources() map[string]uint32 {
 	return nil
 }
 
+func (x *Node) GetExternal() *ExternalCode {
+	if x != nil {
+		return x.External
+	}
+	return nil
+}
+
+// The code of an external node, which is a worker node that brings one version of one processor.
+type ExternalCode struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's ID. A node without a join token announces the processor's name instead.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The version, as `LABEL~HASH`.
+	Version string `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
+	// The kind of app, as in Processor.
+	App string `protobuf:"bytes,3,opt,name=app,proto3" json:"app,omitempty"`
+	// The app's modules, files or program.
+	Module string `protobuf:"bytes,4,opt,name=module,proto3" json:"module,omitempty"`
+	// Options for the kind of app, each as `KEY=VALUE`.
+	AppOptions []string `protobuf:"bytes,5,rep,name=app_options,json=appOptions,proto3" json:"app_options,omitempty"`
+	// If true, the node runs only calls that are pinned to its version.
+	PinnedOnly bool `protobuf:"varint,6,opt,name=pinned_only,json=pinnedOnly,proto3" json:"pinned_only,omitempty"`
+	// The revision of the node's latest manifest, or 0 until the node has loaded the app.
+	Revision uint64 `protobuf:"varint,7,opt,name=revision,proto3" json:"revision,omitempty"`
+	// Why the node's manifest was refused.
+	Refusal       string `protobuf:"bytes,8,opt,name=refusal,proto3" json:"refusal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExternalCode) Reset() {
+	*x = ExternalCode{}
+	mi := &file_messages_model_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExternalCode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExternalCode) ProtoMessage() {}
+
+func (x *ExternalCode) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExternalCode.ProtoReflect.Descriptor instead.
+func (*ExternalCode) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ExternalCode) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ExternalCode) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *ExternalCode) GetApp() string {
+	if x != nil {
+		return x.App
+	}
+	return ""
+}
+
+func (x *ExternalCode) GetModule() string {
+	if x != nil {
+		return x.Module
+	}
+	return ""
+}
+
+func (x *ExternalCode) GetAppOptions() []string {
+	if x != nil {
+		return x.AppOptions
+	}
+	return nil
+}
+
+func (x *ExternalCode) GetPinnedOnly() bool {
+	if x != nil {
+		return x.PinnedOnly
+	}
+	return false
+}
+
+func (x *ExternalCode) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *ExternalCode) GetRefusal() string {
+	if x != nil {
+		return x.Refusal
+	}
+	return ""
+}
+
 // The component of a node that deploys processors on it.
 type Agent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3446,7 +3574,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_messages_model_proto_msgTypes[15]
+	mi := &file_messages_model_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3458,7 +3586,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[15]
+	mi := &file_messages_model_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3471,7 +3599,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{15}
+	return file_messages_model_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Agent) GetNode() string {
@@ -3540,7 +3668,7 @@ type Worker struct {
 
 func (x *Worker) Reset() {
 	*x = Worker{}
-	mi := &file_messages_model_proto_msgTypes[16]
+	mi := &file_messages_model_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3552,7 +3680,7 @@ func (x *Worker) String() string {
 func (*Worker) ProtoMessage() {}
 
 func (x *Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[16]
+	mi := &file_messages_model_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3565,7 +3693,7 @@ func (x *Worker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Worker.ProtoReflect.Descriptor instead.
 func (*Worker) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{16}
+	return file_messages_model_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Worker) GetAgent() string {
@@ -3688,7 +3816,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_messages_model_proto_msgTypes[17]
+	mi := &file_messages_model_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3700,7 +3828,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[17]
+	mi := &file_messages_model_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3713,7 +3841,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{17}
+	return file_messages_model_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Deployment) GetProcessor() string {
@@ -3816,7 +3944,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3828,7 +3956,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3841,7 +3969,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{18}
+	return file_messages_model_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *User) GetEmail() string {
@@ -3928,7 +4056,7 @@ type OIDCAccount struct {
 
 func (x *OIDCAccount) Reset() {
 	*x = OIDCAccount{}
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4068,7 @@ func (x *OIDCAccount) String() string {
 func (*OIDCAccount) ProtoMessage() {}
 
 func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4081,7 @@ func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCAccount.ProtoReflect.Descriptor instead.
 func (*OIDCAccount) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{19}
+	return file_messages_model_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *OIDCAccount) GetIssuer() string {
@@ -3987,7 +4115,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3999,7 +4127,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4012,7 +4140,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{20}
+	return file_messages_model_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Role) GetPrivileges() []string {
@@ -4048,7 +4176,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4060,7 +4188,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4073,7 +4201,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{21}
+	return file_messages_model_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Token) GetUser() string {
@@ -4148,7 +4276,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4160,7 +4288,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4173,7 +4301,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{22}
+	return file_messages_model_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -4221,14 +4349,17 @@ type JoinToken struct {
 	Fingerprint []byte `protobuf:"bytes,5,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 	// The maximum number of nodes that can use the token at the same time. If 0, only the network's
 	// limit of 1,000 worker nodes applies.
-	MaxNodes      uint32 `protobuf:"varint,6,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"`
+	MaxNodes uint32 `protobuf:"varint,6,opt,name=max_nodes,json=maxNodes,proto3" json:"max_nodes,omitempty"`
+	// The ID of the processor whose external nodes use the token. A request can specify its name
+	// instead. A missing processor is created. If empty, the token is for ordinary worker nodes.
+	Processor     string `protobuf:"bytes,400,opt,name=processor,proto3" json:"processor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JoinToken) Reset() {
 	*x = JoinToken{}
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4240,7 +4371,7 @@ func (x *JoinToken) String() string {
 func (*JoinToken) ProtoMessage() {}
 
 func (x *JoinToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4253,7 +4384,7 @@ func (x *JoinToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinToken.ProtoReflect.Descriptor instead.
 func (*JoinToken) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{23}
+	return file_messages_model_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JoinToken) GetScheduler() string {
@@ -4298,6 +4429,13 @@ func (x *JoinToken) GetMaxNodes() uint32 {
 	return 0
 }
 
+func (x *JoinToken) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
 // A limit on the CPUs and named resources that a group of processors can request together.
 type Quota struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4314,7 +4452,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4326,7 +4464,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4339,7 +4477,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{24}
+	return file_messages_model_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Quota) GetProcessors() []string {
@@ -4395,7 +4533,7 @@ type Audited struct {
 
 func (x *Audited) Reset() {
 	*x = Audited{}
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4407,7 +4545,7 @@ func (x *Audited) String() string {
 func (*Audited) ProtoMessage() {}
 
 func (x *Audited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4420,7 +4558,7 @@ func (x *Audited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Audited.ProtoReflect.Descriptor instead.
 func (*Audited) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{25}
+	return file_messages_model_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Audited) GetIndex() uint64 {
@@ -4524,7 +4662,7 @@ type Privilege struct {
 
 func (x *Privilege) Reset() {
 	*x = Privilege{}
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4536,7 +4674,7 @@ func (x *Privilege) String() string {
 func (*Privilege) ProtoMessage() {}
 
 func (x *Privilege) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4549,7 +4687,7 @@ func (x *Privilege) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Privilege.ProtoReflect.Descriptor instead.
 func (*Privilege) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{26}
+	return file_messages_model_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Privilege) GetRight() string {
@@ -4602,7 +4740,7 @@ type Sink struct {
 
 func (x *Sink) Reset() {
 	*x = Sink{}
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4614,7 +4752,7 @@ func (x *Sink) String() string {
 func (*Sink) ProtoMessage() {}
 
 func (x *Sink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4627,7 +4765,7 @@ func (x *Sink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sink.ProtoReflect.Descriptor instead.
 func (*Sink) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{27}
+	return file_messages_model_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Sink) GetTo() string {
@@ -4769,7 +4907,7 @@ type SinkProgress struct {
 
 func (x *SinkProgress) Reset() {
 	*x = SinkProgress{}
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4781,7 +4919,7 @@ func (x *SinkProgress) String() string {
 func (*SinkProgress) ProtoMessage() {}
 
 func (x *SinkProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4794,7 +4932,7 @@ func (x *SinkProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkProgress.ProtoReflect.Descriptor instead.
 func (*SinkProgress) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{28}
+	return file_messages_model_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SinkProgress) GetSink() string {
@@ -4937,7 +5075,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4949,7 +5087,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4962,7 +5100,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{29}
+	return file_messages_model_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Network) GetNetworkId() string {
@@ -5155,7 +5293,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5167,7 +5305,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5180,7 +5318,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{30}
+	return file_messages_model_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BackupStatus) GetTo() string {
@@ -5289,7 +5427,7 @@ type OIDCSettings struct {
 
 func (x *OIDCSettings) Reset() {
 	*x = OIDCSettings{}
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5301,7 +5439,7 @@ func (x *OIDCSettings) String() string {
 func (*OIDCSettings) ProtoMessage() {}
 
 func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5314,7 +5452,7 @@ func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCSettings.ProtoReflect.Descriptor instead.
 func (*OIDCSettings) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{31}
+	return file_messages_model_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *OIDCSettings) GetIssuer() string {
@@ -5388,7 +5526,7 @@ type StoredRepository struct {
 
 func (x *StoredRepository) Reset() {
 	*x = StoredRepository{}
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5400,7 +5538,7 @@ func (x *StoredRepository) String() string {
 func (*StoredRepository) ProtoMessage() {}
 
 func (x *StoredRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5413,7 +5551,7 @@ func (x *StoredRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRepository.ProtoReflect.Descriptor instead.
 func (*StoredRepository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{32}
+	return file_messages_model_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *StoredRepository) GetName() string {
@@ -5486,7 +5624,7 @@ type StoredCommit struct {
 
 func (x *StoredCommit) Reset() {
 	*x = StoredCommit{}
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5498,7 +5636,7 @@ func (x *StoredCommit) String() string {
 func (*StoredCommit) ProtoMessage() {}
 
 func (x *StoredCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5511,7 +5649,7 @@ func (x *StoredCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCommit.ProtoReflect.Descriptor instead.
 func (*StoredCommit) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{33}
+	return file_messages_model_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *StoredCommit) GetHash() string {
@@ -5575,7 +5713,7 @@ type SourceFile struct {
 
 func (x *SourceFile) Reset() {
 	*x = SourceFile{}
-	mi := &file_messages_model_proto_msgTypes[34]
+	mi := &file_messages_model_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5587,7 +5725,7 @@ func (x *SourceFile) String() string {
 func (*SourceFile) ProtoMessage() {}
 
 func (x *SourceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[34]
+	mi := &file_messages_model_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5600,7 +5738,7 @@ func (x *SourceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceFile.ProtoReflect.Descriptor instead.
 func (*SourceFile) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{34}
+	return file_messages_model_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SourceFile) GetName() string {
@@ -5634,7 +5772,7 @@ type Repository struct {
 
 func (x *Repository) Reset() {
 	*x = Repository{}
-	mi := &file_messages_model_proto_msgTypes[35]
+	mi := &file_messages_model_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5646,7 +5784,7 @@ func (x *Repository) String() string {
 func (*Repository) ProtoMessage() {}
 
 func (x *Repository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[35]
+	mi := &file_messages_model_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5659,7 +5797,7 @@ func (x *Repository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repository.ProtoReflect.Descriptor instead.
 func (*Repository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{35}
+	return file_messages_model_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Repository) GetPattern() string {
@@ -5706,7 +5844,7 @@ type Scheduler struct {
 
 func (x *Scheduler) Reset() {
 	*x = Scheduler{}
-	mi := &file_messages_model_proto_msgTypes[36]
+	mi := &file_messages_model_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5718,7 +5856,7 @@ func (x *Scheduler) String() string {
 func (*Scheduler) ProtoMessage() {}
 
 func (x *Scheduler) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[36]
+	mi := &file_messages_model_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5731,7 +5869,7 @@ func (x *Scheduler) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduler.ProtoReflect.Descriptor instead.
 func (*Scheduler) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{36}
+	return file_messages_model_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Scheduler) GetStrategy() string {
@@ -5761,7 +5899,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_messages_model_proto_msgTypes[37]
+	mi := &file_messages_model_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5773,7 +5911,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[37]
+	mi := &file_messages_model_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5786,7 +5924,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{37}
+	return file_messages_model_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -5884,7 +6022,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\xdf\x17\n" +
+	"\"\x82\x18\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -5979,7 +6117,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\tlocked_by\x18\xd5\x01 \x01(\tR\blockedBy\x12(\n" +
 	"\x0fprevious_commit\x18\xd6\x01 \x01(\tR\x0epreviousCommit\x12 \n" +
 	"\vrolled_back\x18\xd7\x01 \x01(\bR\n" +
-	"rolledBack\x1a<\n" +
+	"rolledBack\x12!\n" +
+	"\bexternal\x18\x90\x03 \x01(\bB\x04\x98\xb5\x18\x01R\bexternal\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\t\n" +
@@ -6132,7 +6271,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\vhas_default\x18\x04 \x01(\bR\n" +
 	"hasDefault\x12!\n" +
 	"\fdefault_text\x18\x05 \x01(\tR\vdefaultText\x12\x12\n" +
-	"\x04type\x18\x06 \x01(\tR\x04type\"\xf1\x05\n" +
+	"\x04type\x18\x06 \x01(\tR\x04type\"\xa5\x06\n" +
 	"\x04Node\x12\x1a\n" +
 	"\bhostname\x18\x01 \x01(\tR\bhostname\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\x05R\x04cpus\x12\x18\n" +
@@ -6161,10 +6300,22 @@ const file_messages_model_proto_rawDesc = "" +
 	"\n" +
 	"join_token\x18) \x01(\tR\tjoinToken\x12\x12\n" +
 	"\x04zone\x18d \x01(\tR\x04zone\x12:\n" +
-	"\tresources\x18Z \x03(\v2\x1c.flow.v1.Node.ResourcesEntryR\tresources\x1a<\n" +
+	"\tresources\x18Z \x03(\v2\x1c.flow.v1.Node.ResourcesEntryR\tresources\x122\n" +
+	"\bexternal\x18\x90\x03 \x01(\v2\x15.flow.v1.ExternalCodeR\bexternal\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"q\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xe8\x01\n" +
+	"\fExternalCode\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\x12\x10\n" +
+	"\x03app\x18\x03 \x01(\tR\x03app\x12\x16\n" +
+	"\x06module\x18\x04 \x01(\tR\x06module\x12\x1f\n" +
+	"\vapp_options\x18\x05 \x03(\tR\n" +
+	"appOptions\x12\x1f\n" +
+	"\vpinned_only\x18\x06 \x01(\bR\n" +
+	"pinnedOnly\x12\x1a\n" +
+	"\brevision\x18\a \x01(\x04R\brevision\x12\x18\n" +
+	"\arefusal\x18\b \x01(\tR\arefusal\"q\n" +
 	"\x05Agent\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1a\n" +
 	"\bhostname\x18\x02 \x01(\tR\bhostname\x12\x12\n" +
@@ -6240,14 +6391,15 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x06sealed\x18\x01 \x01(\fB\x04\x98\xb5\x18\x01R\x06sealed\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12&\n" +
 	"\vdescription\x18\x03 \x01(\tB\x04\x98\xb5\x18\x01R\vdescription\x12\x17\n" +
-	"\aused_by\x18\x04 \x03(\tR\x06usedBy\"\xaa\x01\n" +
+	"\aused_by\x18\x04 \x03(\tR\x06usedBy\"\xc9\x01\n" +
 	"\tJoinToken\x12\x1c\n" +
 	"\tscheduler\x18\x01 \x01(\tR\tscheduler\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x12\n" +
 	"\x04ends\x18\x03 \x01(\x03R\x04ends\x12\x16\n" +
 	"\x06sealed\x18\x04 \x01(\fR\x06sealed\x12 \n" +
 	"\vfingerprint\x18\x05 \x01(\fR\vfingerprint\x12\x1b\n" +
-	"\tmax_nodes\x18\x06 \x01(\rR\bmaxNodes\"\xc8\x01\n" +
+	"\tmax_nodes\x18\x06 \x01(\rR\bmaxNodes\x12\x1d\n" +
+	"\tprocessor\x18\x90\x03 \x01(\tR\tprocessor\"\xc8\x01\n" +
 	"\x05Quota\x12$\n" +
 	"\n" +
 	"processors\x18\x01 \x03(\tB\x04\x98\xb5\x18\x01R\n" +
@@ -6455,7 +6607,7 @@ func file_messages_model_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_model_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_messages_model_proto_goTypes = []any{
 	(Kind)(0),                // 0: flow.v1.Kind
 	(FunctionKind)(0),        // 1: flow.v1.FunctionKind
@@ -6475,33 +6627,34 @@ var file_messages_model_proto_goTypes = []any{
 	(*Setting)(nil),          // 15: flow.v1.Setting
 	(*Argument)(nil),         // 16: flow.v1.Argument
 	(*Node)(nil),             // 17: flow.v1.Node
-	(*Agent)(nil),            // 18: flow.v1.Agent
-	(*Worker)(nil),           // 19: flow.v1.Worker
-	(*Deployment)(nil),       // 20: flow.v1.Deployment
-	(*User)(nil),             // 21: flow.v1.User
-	(*OIDCAccount)(nil),      // 22: flow.v1.OIDCAccount
-	(*Role)(nil),             // 23: flow.v1.Role
-	(*Token)(nil),            // 24: flow.v1.Token
-	(*Secret)(nil),           // 25: flow.v1.Secret
-	(*JoinToken)(nil),        // 26: flow.v1.JoinToken
-	(*Quota)(nil),            // 27: flow.v1.Quota
-	(*Audited)(nil),          // 28: flow.v1.Audited
-	(*Privilege)(nil),        // 29: flow.v1.Privilege
-	(*Sink)(nil),             // 30: flow.v1.Sink
-	(*SinkProgress)(nil),     // 31: flow.v1.SinkProgress
-	(*Network)(nil),          // 32: flow.v1.Network
-	(*BackupStatus)(nil),     // 33: flow.v1.BackupStatus
-	(*OIDCSettings)(nil),     // 34: flow.v1.OIDCSettings
-	(*StoredRepository)(nil), // 35: flow.v1.StoredRepository
-	(*StoredCommit)(nil),     // 36: flow.v1.StoredCommit
-	(*SourceFile)(nil),       // 37: flow.v1.SourceFile
-	(*Repository)(nil),       // 38: flow.v1.Repository
-	(*Scheduler)(nil),        // 39: flow.v1.Scheduler
-	(*StatusChange)(nil),     // 40: flow.v1.StatusChange
-	nil,                      // 41: flow.v1.Processor.ResourcesEntry
-	nil,                      // 42: flow.v1.Node.ResourcesEntry
-	nil,                      // 43: flow.v1.Quota.ResourcesEntry
-	(*Source)(nil),           // 44: flow.v1.Source
+	(*ExternalCode)(nil),     // 18: flow.v1.ExternalCode
+	(*Agent)(nil),            // 19: flow.v1.Agent
+	(*Worker)(nil),           // 20: flow.v1.Worker
+	(*Deployment)(nil),       // 21: flow.v1.Deployment
+	(*User)(nil),             // 22: flow.v1.User
+	(*OIDCAccount)(nil),      // 23: flow.v1.OIDCAccount
+	(*Role)(nil),             // 24: flow.v1.Role
+	(*Token)(nil),            // 25: flow.v1.Token
+	(*Secret)(nil),           // 26: flow.v1.Secret
+	(*JoinToken)(nil),        // 27: flow.v1.JoinToken
+	(*Quota)(nil),            // 28: flow.v1.Quota
+	(*Audited)(nil),          // 29: flow.v1.Audited
+	(*Privilege)(nil),        // 30: flow.v1.Privilege
+	(*Sink)(nil),             // 31: flow.v1.Sink
+	(*SinkProgress)(nil),     // 32: flow.v1.SinkProgress
+	(*Network)(nil),          // 33: flow.v1.Network
+	(*BackupStatus)(nil),     // 34: flow.v1.BackupStatus
+	(*OIDCSettings)(nil),     // 35: flow.v1.OIDCSettings
+	(*StoredRepository)(nil), // 36: flow.v1.StoredRepository
+	(*StoredCommit)(nil),     // 37: flow.v1.StoredCommit
+	(*SourceFile)(nil),       // 38: flow.v1.SourceFile
+	(*Repository)(nil),       // 39: flow.v1.Repository
+	(*Scheduler)(nil),        // 40: flow.v1.Scheduler
+	(*StatusChange)(nil),     // 41: flow.v1.StatusChange
+	nil,                      // 42: flow.v1.Processor.ResourcesEntry
+	nil,                      // 43: flow.v1.Node.ResourcesEntry
+	nil,                      // 44: flow.v1.Quota.ResourcesEntry
+	(*Source)(nil),           // 45: flow.v1.Source
 }
 var file_messages_model_proto_depIdxs = []int32{
 	0,  // 0: flow.v1.Object.kind:type_name -> flow.v1.Kind
@@ -6512,23 +6665,23 @@ var file_messages_model_proto_depIdxs = []int32{
 	13, // 5: flow.v1.Object.task:type_name -> flow.v1.Task
 	16, // 6: flow.v1.Object.argument:type_name -> flow.v1.Argument
 	17, // 7: flow.v1.Object.node:type_name -> flow.v1.Node
-	18, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
-	19, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
-	20, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
-	21, // 11: flow.v1.Object.user:type_name -> flow.v1.User
-	23, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
-	29, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
-	32, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
-	39, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
-	24, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
-	25, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
-	30, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
-	44, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
-	26, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
-	27, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
+	19, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
+	20, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
+	21, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
+	22, // 11: flow.v1.Object.user:type_name -> flow.v1.User
+	24, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
+	30, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
+	33, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
+	40, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
+	25, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
+	26, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
+	31, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
+	45, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
+	27, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
+	28, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
 	9,  // 22: flow.v1.Processor.serving:type_name -> flow.v1.Code
 	10, // 23: flow.v1.Processor.overrides:type_name -> flow.v1.Override
-	41, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
+	42, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
 	6,  // 25: flow.v1.Processor.canary_run:type_name -> flow.v1.CanaryRun
 	8,  // 26: flow.v1.CanaryCounts.functions:type_name -> flow.v1.CanaryFunction
 	10, // 27: flow.v1.Code.overrides:type_name -> flow.v1.Override
@@ -6537,19 +6690,20 @@ var file_messages_model_proto_depIdxs = []int32{
 	15, // 30: flow.v1.Task.settings:type_name -> flow.v1.Setting
 	14, // 31: flow.v1.Task.webhook:type_name -> flow.v1.Webhook
 	2,  // 32: flow.v1.Argument.kind:type_name -> flow.v1.ArgumentKind
-	42, // 33: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
-	22, // 34: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
-	43, // 35: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
-	0,  // 36: flow.v1.Audited.kind:type_name -> flow.v1.Kind
-	31, // 37: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
-	38, // 38: flow.v1.Network.repositories:type_name -> flow.v1.Repository
-	34, // 39: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
-	37, // 40: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
-	41, // [41:41] is the sub-list for method output_type
-	41, // [41:41] is the sub-list for method input_type
-	41, // [41:41] is the sub-list for extension type_name
-	41, // [41:41] is the sub-list for extension extendee
-	0,  // [0:41] is the sub-list for field type_name
+	43, // 33: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
+	18, // 34: flow.v1.Node.external:type_name -> flow.v1.ExternalCode
+	23, // 35: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
+	44, // 36: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
+	0,  // 37: flow.v1.Audited.kind:type_name -> flow.v1.Kind
+	32, // 38: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
+	39, // 39: flow.v1.Network.repositories:type_name -> flow.v1.Repository
+	35, // 40: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
+	38, // 41: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
+	42, // [42:42] is the sub-list for method output_type
+	42, // [42:42] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_messages_model_proto_init() }
@@ -6590,7 +6744,7 @@ func file_messages_model_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_model_proto_rawDesc), len(file_messages_model_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -5567,6 +5567,191 @@ func (x *PreviousCode) GetFunctions() []*Function {
 	return nil
 }
 
+// StoredVersions is the model's record of the versions of a processor.
+type StoredVersions struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Versions      []*StoredVersion       `protobuf:"bytes,1,rep,name=versions,proto3" json:"versions,omitempty"`                           // oldest first
+	VacantSince   int64                  `protobuf:"varint,2,opt,name=vacant_since,json=vacantSince,proto3" json:"vacant_since,omitempty"` // since when the current version has had no ready node, or 0
+	Requested     string                 `protobuf:"bytes,3,opt,name=requested,proto3" json:"requested,omitempty"`                         // a version that takes over with its first ready node
+	Live          []string               `protobuf:"bytes,4,rep,name=live,proto3" json:"live,omitempty"`                                   // the versions that have a ready node, sorted
+	Missing       []string               `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`                             // as in ConfigureProcessor
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredVersions) Reset() {
+	*x = StoredVersions{}
+	mi := &file_messages_peer_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredVersions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredVersions) ProtoMessage() {}
+
+func (x *StoredVersions) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredVersions.ProtoReflect.Descriptor instead.
+func (*StoredVersions) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *StoredVersions) GetVersions() []*StoredVersion {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+func (x *StoredVersions) GetVacantSince() int64 {
+	if x != nil {
+		return x.VacantSince
+	}
+	return 0
+}
+
+func (x *StoredVersions) GetRequested() string {
+	if x != nil {
+		return x.Requested
+	}
+	return ""
+}
+
+func (x *StoredVersions) GetLive() []string {
+	if x != nil {
+		return x.Live
+	}
+	return nil
+}
+
+func (x *StoredVersions) GetMissing() []string {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
+type StoredVersion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          *Code                  `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"` // its commit is the version
+	Arrived       int64                  `protobuf:"varint,2,opt,name=arrived,proto3" json:"arrived,omitempty"`
+	FeatureLevel  uint32                 `protobuf:"varint,3,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the highest that one of its nodes has supported
+	Revision      uint64                 `protobuf:"varint,4,opt,name=revision,proto3" json:"revision,omitempty"`                             // of the stored manifest
+	Digest        string                 `protobuf:"bytes,5,opt,name=digest,proto3" json:"digest,omitempty"`                                  // of the stored manifest
+	Warning       string                 `protobuf:"bytes,6,opt,name=warning,proto3" json:"warning,omitempty"`
+	Conflict      string                 `protobuf:"bytes,7,opt,name=conflict,proto3" json:"conflict,omitempty"`                 // why its manifest could not be applied; its next node tries again
+	NoCanary      string                 `protobuf:"bytes,8,opt,name=no_canary,json=noCanary,proto3" json:"no_canary,omitempty"` // why it cannot run as a canary
+	Rejection     string                 `protobuf:"bytes,9,opt,name=rejection,proto3" json:"rejection,omitempty"`               // why its canary was rejected
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredVersion) Reset() {
+	*x = StoredVersion{}
+	mi := &file_messages_peer_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredVersion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredVersion) ProtoMessage() {}
+
+func (x *StoredVersion) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredVersion.ProtoReflect.Descriptor instead.
+func (*StoredVersion) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *StoredVersion) GetCode() *Code {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+func (x *StoredVersion) GetArrived() int64 {
+	if x != nil {
+		return x.Arrived
+	}
+	return 0
+}
+
+func (x *StoredVersion) GetFeatureLevel() uint32 {
+	if x != nil {
+		return x.FeatureLevel
+	}
+	return 0
+}
+
+func (x *StoredVersion) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *StoredVersion) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *StoredVersion) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
+func (x *StoredVersion) GetConflict() string {
+	if x != nil {
+		return x.Conflict
+	}
+	return ""
+}
+
+func (x *StoredVersion) GetNoCanary() string {
+	if x != nil {
+		return x.NoCanary
+	}
+	return ""
+}
+
+func (x *StoredVersion) GetRejection() string {
+	if x != nil {
+		return x.Rejection
+	}
+	return ""
+}
+
 // MapQuery reads an actor's stored map. A client names the actor, and gets the latest version.
 // A slot names its call and a tag instead, and gets CONFLICT if that version is not stored.
 type MapQuery struct {
@@ -5584,7 +5769,7 @@ type MapQuery struct {
 
 func (x *MapQuery) Reset() {
 	*x = MapQuery{}
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5596,7 +5781,7 @@ func (x *MapQuery) String() string {
 func (*MapQuery) ProtoMessage() {}
 
 func (x *MapQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[74]
+	mi := &file_messages_peer_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5609,7 +5794,7 @@ func (x *MapQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapQuery.ProtoReflect.Descriptor instead.
 func (*MapQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{74}
+	return file_messages_peer_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MapQuery) GetProcessor() string {
@@ -5675,7 +5860,7 @@ type NotificationsQuery struct {
 
 func (x *NotificationsQuery) Reset() {
 	*x = NotificationsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5687,7 +5872,7 @@ func (x *NotificationsQuery) String() string {
 func (*NotificationsQuery) ProtoMessage() {}
 
 func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[75]
+	mi := &file_messages_peer_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5700,7 +5885,7 @@ func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsQuery.ProtoReflect.Descriptor instead.
 func (*NotificationsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{75}
+	return file_messages_peer_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *NotificationsQuery) GetProcessor() string {
@@ -5754,7 +5939,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5766,7 +5951,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[76]
+	mi := &file_messages_peer_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5779,7 +5964,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{76}
+	return file_messages_peer_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -5835,13 +6020,14 @@ func (x *ActorsQuery) GetActorIds() []string {
 type PinsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id; empty: all
+	Stalled       bool                   `protobuf:"varint,400,opt,name=stalled,proto3" json:"stalled,omitempty"`  // also count the stalled calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5853,7 +6039,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[77]
+	mi := &file_messages_peer_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5866,7 +6052,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{77}
+	return file_messages_peer_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -5874,6 +6060,13 @@ func (x *PinsQuery) GetProcessor() string {
 		return x.Processor
 	}
 	return ""
+}
+
+func (x *PinsQuery) GetStalled() bool {
+	if x != nil {
+		return x.Stalled
+	}
+	return false
 }
 
 // CanaryQuery requests the outcomes of a processor's calls since its canary started.
@@ -5886,7 +6079,7 @@ type CanaryQuery struct {
 
 func (x *CanaryQuery) Reset() {
 	*x = CanaryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5898,7 +6091,7 @@ func (x *CanaryQuery) String() string {
 func (*CanaryQuery) ProtoMessage() {}
 
 func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[78]
+	mi := &file_messages_peer_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5911,7 +6104,7 @@ func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
 func (*CanaryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{78}
+	return file_messages_peer_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CanaryQuery) GetProcessor() string {
@@ -5926,14 +6119,15 @@ type Pin struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
 	Code          *Code                  `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
-	Calls         uint64                 `protobuf:"varint,3,opt,name=calls,proto3" json:"calls,omitempty"` // 0 if only workflows need the code
+	Calls         uint64                 `protobuf:"varint,3,opt,name=calls,proto3" json:"calls,omitempty"`       // 0 if only workflows need the code
+	Stalled       uint64                 `protobuf:"varint,400,opt,name=stalled,proto3" json:"stalled,omitempty"` // the calls that have stalled, if the query asks for them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5945,7 +6139,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5958,7 +6152,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{79}
+	return file_messages_peer_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -5982,6 +6176,13 @@ func (x *Pin) GetCalls() uint64 {
 	return 0
 }
 
+func (x *Pin) GetStalled() uint64 {
+	if x != nil {
+		return x.Stalled
+	}
+	return 0
+}
+
 // WorkflowPinsQuery requests the pins of a partition's open workflows. The response has at most one
 // pin for each socket and range of model indexes.
 type WorkflowPinsQuery struct {
@@ -5994,7 +6195,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6006,7 +6207,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6019,7 +6220,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{80}
+	return file_messages_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -6047,7 +6248,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6260,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6273,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{81}
+	return file_messages_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -6101,7 +6302,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6113,7 +6314,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6126,7 +6327,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -6167,7 +6368,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6179,7 +6380,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6192,7 +6393,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -6268,7 +6469,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6280,7 +6481,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6293,7 +6494,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -6321,7 +6522,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6333,7 +6534,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6346,7 +6547,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -6385,13 +6586,14 @@ type WorkerView struct {
 	Paused        bool                `protobuf:"varint,26,opt,name=paused,proto3" json:"paused,omitempty"`
 	Memory        int64               `protobuf:"varint,27,opt,name=memory,proto3" json:"memory,omitempty"`
 	PlacedOnly    []string            `protobuf:"bytes,60,rep,name=placed_only,json=placedOnly,proto3" json:"placed_only,omitempty"`
+	External      *ExternalStatus     `protobuf:"bytes,400,opt,name=external,proto3" json:"external,omitempty"` // set if the model has the node as an external node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6403,7 +6605,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6416,7 +6618,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -6545,6 +6747,74 @@ func (x *WorkerView) GetPlacedOnly() []string {
 	return nil
 }
 
+func (x *WorkerView) GetExternal() *ExternalStatus {
+	if x != nil {
+		return x.External
+	}
+	return nil
+}
+
+// ExternalStatus is what the model has decided about an external node.
+type ExternalStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ready         bool                   `protobuf:"varint,1,opt,name=ready,proto3" json:"ready,omitempty"`     // whether /readyz succeeds
+	Refused       bool                   `protobuf:"varint,2,opt,name=refused,proto3" json:"refused,omitempty"` // the node must exit
+	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`  // a sentence about the node's version, for its log and /readyz
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExternalStatus) Reset() {
+	*x = ExternalStatus{}
+	mi := &file_messages_peer_proto_msgTypes[89]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExternalStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExternalStatus) ProtoMessage() {}
+
+func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[89]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExternalStatus.ProtoReflect.Descriptor instead.
+func (*ExternalStatus) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+}
+
+func (x *ExternalStatus) GetReady() bool {
+	if x != nil {
+		return x.Ready
+	}
+	return false
+}
+
+func (x *ExternalStatus) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
+func (x *ExternalStatus) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 type WorkerAssignment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     *Object                `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
@@ -6556,7 +6826,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6568,7 +6838,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6581,7 +6851,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+	return file_messages_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -6616,7 +6886,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6628,7 +6898,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6641,7 +6911,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{88}
+	return file_messages_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -6677,7 +6947,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6689,7 +6959,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6702,7 +6972,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+	return file_messages_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -6802,7 +7072,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6814,7 +7084,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6827,7 +7097,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{90}
+	return file_messages_peer_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -6862,7 +7132,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6874,7 +7144,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6887,7 +7157,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{91}
+	return file_messages_peer_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -6915,7 +7185,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6927,7 +7197,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6940,7 +7210,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{92}
+	return file_messages_peer_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -6975,7 +7245,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6987,7 +7257,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7000,7 +7270,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{93}
+	return file_messages_peer_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -7030,7 +7300,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7042,7 +7312,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7055,7 +7325,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{94}
+	return file_messages_peer_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -7096,7 +7366,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7108,7 +7378,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7121,7 +7391,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{95}
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -7151,7 +7421,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7163,7 +7433,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7176,7 +7446,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{96}
+	return file_messages_peer_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -7206,7 +7476,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7218,7 +7488,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7231,7 +7501,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{97}
+	return file_messages_peer_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -7272,7 +7542,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7284,7 +7554,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7297,7 +7567,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+	return file_messages_peer_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -7736,7 +8006,23 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04held\x18\xd2\x01 \x01(\v2\x11.flow.v1.ManifestR\x04held\"b\n" +
 	"\fPreviousCode\x12!\n" +
 	"\x04code\x18\x01 \x01(\v2\r.flow.v1.CodeR\x04code\x12/\n" +
-	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\xc2\x01\n" +
+	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\xb3\x01\n" +
+	"\x0eStoredVersions\x122\n" +
+	"\bversions\x18\x01 \x03(\v2\x16.flow.v1.StoredVersionR\bversions\x12!\n" +
+	"\fvacant_since\x18\x02 \x01(\x03R\vvacantSince\x12\x1c\n" +
+	"\trequested\x18\x03 \x01(\tR\trequested\x12\x12\n" +
+	"\x04live\x18\x04 \x03(\tR\x04live\x12\x18\n" +
+	"\amissing\x18\x05 \x03(\tR\amissing\"\x96\x02\n" +
+	"\rStoredVersion\x12!\n" +
+	"\x04code\x18\x01 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x18\n" +
+	"\aarrived\x18\x02 \x01(\x03R\aarrived\x12#\n" +
+	"\rfeature_level\x18\x03 \x01(\rR\ffeatureLevel\x12\x1a\n" +
+	"\brevision\x18\x04 \x01(\x04R\brevision\x12\x16\n" +
+	"\x06digest\x18\x05 \x01(\tR\x06digest\x12\x18\n" +
+	"\awarning\x18\x06 \x01(\tR\awarning\x12\x1a\n" +
+	"\bconflict\x18\a \x01(\tR\bconflict\x12\x1b\n" +
+	"\tno_canary\x18\b \x01(\tR\bnoCanary\x12\x1c\n" +
+	"\trejection\x18\t \x01(\tR\trejection\"\xc2\x01\n" +
 	"\bMapQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
@@ -7760,15 +8046,17 @@ const file_messages_peer_proto_rawDesc = "" +
 	"page_token\x18\x05 \x01(\tR\tpageToken\x12\x14\n" +
 	"\x05state\x18\x06 \x01(\bR\x05state\x12\x1b\n" +
 	"\tactor_ids\x18\a \x03(\tR\bactorIdsB\v\n" +
-	"\t_actor_id\")\n" +
+	"\t_actor_id\"D\n" +
 	"\tPinsQuery\x12\x1c\n" +
-	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"+\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x19\n" +
+	"\astalled\x18\x90\x03 \x01(\bR\astalled\"+\n" +
 	"\vCanaryQuery\x12\x1c\n" +
-	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"\\\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"w\n" +
 	"\x03Pin\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12!\n" +
 	"\x04code\x18\x02 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x14\n" +
-	"\x05calls\x18\x03 \x01(\x04R\x05calls\"A\n" +
+	"\x05calls\x18\x03 \x01(\x04R\x05calls\x12\x19\n" +
+	"\astalled\x18\x90\x03 \x01(\x04R\astalled\"A\n" +
 	"\x11WorkflowPinsQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x12\n" +
 	"\x04ends\x18\x02 \x03(\x04R\x04ends\";\n" +
@@ -7796,7 +8084,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\fpeer_address\x18\x02 \x01(\tR\vpeerAddress\"E\n" +
 	"\x11WorkerViewRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x16\n" +
-	"\x06digest\x18\x02 \x01(\fR\x06digest\"\xf1\x04\n" +
+	"\x06digest\x18\x02 \x01(\fR\x06digest\"\xa7\x05\n" +
 	"\n" +
 	"WorkerView\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\x04R\aversion\x12\x16\n" +
@@ -7819,7 +8107,12 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06paused\x18\x1a \x01(\bR\x06paused\x12\x16\n" +
 	"\x06memory\x18\x1b \x01(\x03R\x06memory\x12\x1f\n" +
 	"\vplaced_only\x18< \x03(\tR\n" +
-	"placedOnly\"\x97\x01\n" +
+	"placedOnly\x124\n" +
+	"\bexternal\x18\x90\x03 \x01(\v2\x17.flow.v1.ExternalStatusR\bexternal\"Z\n" +
+	"\x0eExternalStatus\x12\x14\n" +
+	"\x05ready\x18\x01 \x01(\bR\x05ready\x12\x18\n" +
+	"\arefused\x18\x02 \x01(\bR\arefused\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\x97\x01\n" +
 	"\x10WorkerAssignment\x12-\n" +
 	"\tprocessor\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\tprocessor\x12#\n" +
 	"\x04next\x18\x02 \x01(\v2\x0f.flow.v1.ObjectR\x04next\x12/\n" +
@@ -7886,7 +8179,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -7962,87 +8255,90 @@ var file_messages_peer_proto_goTypes = []any{
 	(*PrintedAnswer)(nil),           // 71: flow.v1.PrintedAnswer
 	(*StagedManifest)(nil),          // 72: flow.v1.StagedManifest
 	(*PreviousCode)(nil),            // 73: flow.v1.PreviousCode
-	(*MapQuery)(nil),                // 74: flow.v1.MapQuery
-	(*NotificationsQuery)(nil),      // 75: flow.v1.NotificationsQuery
-	(*ActorsQuery)(nil),             // 76: flow.v1.ActorsQuery
-	(*PinsQuery)(nil),               // 77: flow.v1.PinsQuery
-	(*CanaryQuery)(nil),             // 78: flow.v1.CanaryQuery
-	(*Pin)(nil),                     // 79: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 80: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 81: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 82: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 83: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 84: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 85: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 86: flow.v1.WorkerView
-	(*WorkerAssignment)(nil),        // 87: flow.v1.WorkerAssignment
-	(*WorkerLeaveRequest)(nil),      // 88: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 89: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 90: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 91: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 92: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 93: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 94: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 95: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 96: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 97: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 98: flow.v1.LeaseStatus
-	nil,                             // 99: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 100: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 101: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 102: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 103: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 104: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 105: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 106: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 107: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 108: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 109: flow.v1.GetJournalRequest
-	(*GetDemandRequest)(nil),        // 110: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 111: flow.v1.Sight
-	(CallState)(0),                  // 112: flow.v1.CallState
-	(*Progress)(nil),                // 113: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 114: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 115: flow.v1.DeadLetter
-	(*Call)(nil),                    // 116: flow.v1.Call
-	(*Gate)(nil),                    // 117: flow.v1.Gate
-	(*ScheduleState)(nil),           // 118: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 119: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 120: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 121: flow.v1.Replies
-	(*SinkProgress)(nil),            // 122: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 123: flow.v1.SourceReport
-	(*Pressure)(nil),                // 124: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 125: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 126: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 127: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 128: flow.v1.Journal
-	(*MapPage)(nil),                 // 129: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 130: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 131: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 132: flow.v1.BlobRecords
-	(*Recording)(nil),               // 133: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 134: flow.v1.CanaryCounts
-	(*Start)(nil),                   // 135: flow.v1.Start
-	(*Enqueue)(nil),                 // 136: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 137: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 138: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 139: flow.v1.Notice
-	(*LogPlace)(nil),                // 140: flow.v1.LogPlace
-	(*Manifest)(nil),                // 141: flow.v1.Manifest
-	(*Code)(nil),                    // 142: flow.v1.Code
-	(*Function)(nil),                // 143: flow.v1.Function
-	(*MapRange)(nil),                // 144: flow.v1.MapRange
-	(*ErrorInfo)(nil),               // 145: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 146: flow.v1.Object
-	(*Repository)(nil),              // 147: flow.v1.Repository
-	(*SetUpload)(nil),               // 148: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 149: flow.v1.BlobRecord
+	(*StoredVersions)(nil),          // 74: flow.v1.StoredVersions
+	(*StoredVersion)(nil),           // 75: flow.v1.StoredVersion
+	(*MapQuery)(nil),                // 76: flow.v1.MapQuery
+	(*NotificationsQuery)(nil),      // 77: flow.v1.NotificationsQuery
+	(*ActorsQuery)(nil),             // 78: flow.v1.ActorsQuery
+	(*PinsQuery)(nil),               // 79: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 80: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 81: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 82: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 83: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 84: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 85: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 86: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 87: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 88: flow.v1.WorkerView
+	(*ExternalStatus)(nil),          // 89: flow.v1.ExternalStatus
+	(*WorkerAssignment)(nil),        // 90: flow.v1.WorkerAssignment
+	(*WorkerLeaveRequest)(nil),      // 91: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 92: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 93: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 94: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 95: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 96: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 97: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 98: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 99: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 100: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 101: flow.v1.LeaseStatus
+	nil,                             // 102: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 103: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 104: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 105: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 106: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 107: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 108: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 109: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 110: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 111: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 112: flow.v1.GetJournalRequest
+	(*GetDemandRequest)(nil),        // 113: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 114: flow.v1.Sight
+	(CallState)(0),                  // 115: flow.v1.CallState
+	(*Progress)(nil),                // 116: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 117: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 118: flow.v1.DeadLetter
+	(*Call)(nil),                    // 119: flow.v1.Call
+	(*Gate)(nil),                    // 120: flow.v1.Gate
+	(*ScheduleState)(nil),           // 121: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 122: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 123: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 124: flow.v1.Replies
+	(*SinkProgress)(nil),            // 125: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 126: flow.v1.SourceReport
+	(*Pressure)(nil),                // 127: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 128: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 129: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 130: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 131: flow.v1.Journal
+	(*MapPage)(nil),                 // 132: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 133: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 134: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 135: flow.v1.BlobRecords
+	(*Recording)(nil),               // 136: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 137: flow.v1.CanaryCounts
+	(*Start)(nil),                   // 138: flow.v1.Start
+	(*Enqueue)(nil),                 // 139: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 140: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 141: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 142: flow.v1.Notice
+	(*LogPlace)(nil),                // 143: flow.v1.LogPlace
+	(*Manifest)(nil),                // 144: flow.v1.Manifest
+	(*Code)(nil),                    // 145: flow.v1.Code
+	(*Function)(nil),                // 146: flow.v1.Function
+	(*MapRange)(nil),                // 147: flow.v1.MapRange
+	(*ErrorInfo)(nil),               // 148: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 149: flow.v1.Object
+	(*Repository)(nil),              // 150: flow.v1.Repository
+	(*SetUpload)(nil),               // 151: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 152: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	102, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	105, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	103, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	106, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -8051,121 +8347,124 @@ var file_messages_peer_proto_depIdxs = []int32{
 	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	57,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	58,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	104, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	107, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	105, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	106, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	108, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	109, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	107, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	76,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	108, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	109, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	77,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	74,  // 27: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
-	75,  // 28: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	110, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	78,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	111, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	112, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	79,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	76,  // 27: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	77,  // 28: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
 	63,  // 29: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
 	66,  // 30: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
 	68,  // 31: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
 	8,   // 32: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	90,  // 33: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	91,  // 34: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	80,  // 35: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	93,  // 33: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	94,  // 34: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	82,  // 35: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
 	20,  // 36: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	97,  // 37: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	78,  // 38: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	110, // 39: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	103, // 40: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	111, // 41: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	99,  // 42: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	100, // 43: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	112, // 44: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	113, // 45: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	101, // 46: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	100, // 37: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	80,  // 38: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	113, // 39: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	106, // 40: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	114, // 41: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	102, // 42: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	103, // 43: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	115, // 44: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	116, // 45: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	104, // 46: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
 	19,  // 47: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
 	16,  // 48: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	114, // 49: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	115, // 50: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	116, // 51: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	117, // 49: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	118, // 50: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	119, // 51: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
 	32,  // 52: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
 	33,  // 53: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	117, // 54: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	120, // 54: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
 	25,  // 55: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	118, // 56: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	121, // 56: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
 	30,  // 57: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
 	28,  // 58: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	119, // 59: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	120, // 60: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	121, // 61: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	122, // 62: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	123, // 63: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	124, // 64: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	122, // 59: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	123, // 60: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	124, // 61: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	125, // 62: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	126, // 63: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	127, // 64: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
 	11,  // 65: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
 	18,  // 66: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	125, // 67: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	126, // 68: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	127, // 69: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	128, // 70: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	79,  // 71: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	129, // 72: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	130, // 73: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	128, // 67: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	129, // 68: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	130, // 69: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	131, // 70: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	81,  // 71: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	132, // 72: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	133, // 73: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
 	64,  // 74: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
 	67,  // 75: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
 	69,  // 76: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
 	9,   // 77: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	131, // 78: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	132, // 79: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	92,  // 80: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	133, // 81: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	81,  // 82: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	98,  // 83: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	134, // 84: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	116, // 85: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	116, // 86: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	116, // 87: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	135, // 88: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	134, // 78: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	135, // 79: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	95,  // 80: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	136, // 81: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	83,  // 82: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	101, // 83: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	137, // 84: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	119, // 85: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	119, // 86: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	119, // 87: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	138, // 88: flow.v1.Starts.starts:type_name -> flow.v1.Start
 	42,  // 89: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
 	42,  // 90: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	136, // 91: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	116, // 92: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	139, // 91: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	119, // 92: flow.v1.CallResponse.call:type_name -> flow.v1.Call
 	49,  // 93: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	137, // 94: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	138, // 95: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	139, // 96: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	140, // 94: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	141, // 95: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	142, // 96: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
 	65,  // 97: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	140, // 98: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	140, // 99: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	113, // 100: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	141, // 101: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	141, // 102: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	142, // 103: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	143, // 104: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	144, // 105: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	142, // 106: flow.v1.Pin.code:type_name -> flow.v1.Code
-	145, // 107: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	84,  // 108: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	84,  // 109: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	138, // 110: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	146, // 111: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	147, // 112: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	87,  // 113: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	146, // 114: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	146, // 115: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	146, // 116: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	146, // 117: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	148, // 118: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	149, // 119: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 120: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	121, // [121:121] is the sub-list for method output_type
-	121, // [121:121] is the sub-list for method input_type
-	121, // [121:121] is the sub-list for extension type_name
-	121, // [121:121] is the sub-list for extension extendee
-	0,   // [0:121] is the sub-list for field type_name
+	143, // 98: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	143, // 99: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	116, // 100: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	144, // 101: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	144, // 102: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	145, // 103: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	146, // 104: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	75,  // 105: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	145, // 106: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	147, // 107: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	145, // 108: flow.v1.Pin.code:type_name -> flow.v1.Code
+	148, // 109: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	86,  // 110: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	86,  // 111: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	141, // 112: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	149, // 113: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	150, // 114: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	90,  // 115: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	149, // 116: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	89,  // 117: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	149, // 118: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	149, // 119: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	149, // 120: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	151, // 121: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	152, // 122: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 123: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	124, // [124:124] is the sub-list for method output_type
+	124, // [124:124] is the sub-list for method input_type
+	124, // [124:124] is the sub-list for extension type_name
+	124, // [124:124] is the sub-list for extension extendee
+	0,   // [0:124] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -8220,8 +8519,8 @@ func file_messages_peer_proto_init() {
 	}
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[55].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[76].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[89].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[78].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[92].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -8233,7 +8532,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   102,
+			NumMessages:   105,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

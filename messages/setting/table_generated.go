@@ -41,6 +41,8 @@ var Processor = []Setting{
 		Help: "source code of functions to add to the module, by function name"},
 	{Name: "canary", Field: "processor.canary", Form: messages.SettingOptions_TEXT, None: "0", Topic: "Code", Kept: true,
 		Help: "try each new commit on a share of the runs first, as SHARE[,TIME], such as 10%,15m; the share is 1% to 50%, and the time defaults to 10m; 0 clears this setting, and promotes a running canary"},
+	{Name: "external", Field: "processor.external", Form: messages.SettingOptions_BOOLEAN, Default: "false", Topic: "Code", UpdateOnly: true, Kept: true,
+		Help: "run the code that nodes started with 'flow-node worker' bring, instead of code from git; to move back, pass 'no' and --gitrepo"},
 	{Name: "requirements", Field: "processor.requirements", Form: messages.SettingOptions_REQUIREMENTS, Short: "rq", Topic: "Environment",
 		Help: "pip requirements file, either on this machine or in the repository (default the requirements.txt nearest to the module)"},
 	{Name: "build", Field: "processor.build", Form: messages.SettingOptions_TEXT, Topic: "Environment",

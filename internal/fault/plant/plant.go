@@ -159,6 +159,11 @@ const (
 // CommitIgnoresParent makes a stored repository accept a commit whose parent is not the latest commit.
 const CommitIgnoresParent Bug = "commit-ignores-parent"
 
+// Bugs in the versions of external nodes.
+const (
+	OldVersionTakesOver Bug = "old-version-takes-over" // an older version takes over once it has as many nodes as the current one
+)
+
 // Bugs in apps, tags and sinks.
 const (
 	StaleManifestWins Bug = "stale-manifest-wins" // the manifest of an earlier revision replaces an app's sockets
