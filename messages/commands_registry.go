@@ -62,6 +62,8 @@ const (
 	CommandFireSchedules      CommandType = 75
 	CommandBackfill           CommandType = 76
 	CommandRetainCode         CommandType = 77
+	CommandRetryNow           CommandType = 82
+	CommandRewindCall         CommandType = 83
 	CommandSetDiskHold        CommandType = 84
 	CommandPutBlobs           CommandType = 90
 	CommandSealBlobs          CommandType = 91
@@ -150,6 +152,8 @@ var commands = [...]description{
 	CommandFireSchedules:      {make: func() proto.Message { return new(FireSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandBackfill:           {make: func() proto.Message { return new(Backfill) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandRetainCode:         {make: func() proto.Message { return new(RetainCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandRetryNow:           {make: func() proto.Message { return new(RetryNow) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandRewindCall:         {make: func() proto.Message { return new(RewindCall) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetDiskHold:        {make: func() proto.Message { return new(SetDiskHold) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPutBlobs:           {make: func() proto.Message { return new(PutBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSealBlobs:          {make: func() proto.Message { return new(SealBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -296,6 +300,10 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandBackfill, true
 	case *RetainCode:
 		return CommandRetainCode, true
+	case *RetryNow:
+		return CommandRetryNow, true
+	case *RewindCall:
+		return CommandRewindCall, true
 	case *SetDiskHold:
 		return CommandSetDiskHold, true
 	case *PutBlobs:

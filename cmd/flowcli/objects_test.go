@@ -255,6 +255,7 @@ var systemFields = map[string]string{
 	"socket.kind":                   "it follows the code",
 	"socket.deleting":               "follows from delete",
 	"socket.schedule_paused":        "set by schedule pause and resume",
+	"socket.calls_paused":           "set by socket pause and resume",
 	"user.password_hash":            "made of the password",
 	"user.privileges":               "set by add and delete privilege",
 	"user.revoked":                  "set through the API",

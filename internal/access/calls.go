@@ -123,6 +123,15 @@ func upgrade(m *messages.UpgradeRequest) []Need {
 	return append(owner(m.Owner), onCall(m.Id, CancelTask), readJournal(m.Id))
 }
 
+// rewind also requires the permission to run the socket, because it repeats work.
+func rewind(m *messages.RewindRequest) []Need {
+	return append(upgrade(&messages.UpgradeRequest{Id: m.Id, Owner: m.Owner}), Need{Any: []Right{RunTask}, Call: m.Id})
+}
+
+func retryCalls(m *messages.RetryCallsRequest) []Need {
+	return redrive(&messages.RedriveDeadRequest{Ids: m.Ids, Owner: m.Owner})
+}
+
 // evaluate requires the permission to read the run whose values an expression uses.
 func evaluate(m *messages.EvaluateRequest) []Need {
 	if m.Id == "" {

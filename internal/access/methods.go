@@ -157,6 +157,7 @@ var methods = map[string]Rule{
 
 	tasks + "CancelCall":  call[*messages.CancelCallRequest](CancelTask),
 	tasks + "CancelCalls": requires(func(m *messages.CancelCallsRequest) []Need { return ofCalls(m.Ids, CancelTask) }),
+	tasks + "RetryCalls":  requires(retryCalls),
 	tasks + "PatchDead":   requires(patch),
 	tasks + "DropDead":    requires(func(m *messages.DropDeadRequest) []Need { return ofCalls(m.Ids, CancelTask) }),
 	tasks + "EditDead":    requires(func(m *messages.EditDeadRequest) []Need { return retryDead(m.Id) }),
@@ -190,6 +191,7 @@ var methods = map[string]Rule{
 
 	journals + "Get":     requires(func(m *messages.GetJournalRequest) []Need { return []Need{readJournal(m.Id)} }),
 	journals + "Upgrade": requires(upgrade),
+	journals + "Rewind":  requires(rewind),
 	generators + "Items": call[*messages.ItemsRequest](readSocket),
 
 	recordings + "Get": requires(func(m *messages.GetRecordingRequest) []Need { return []Need{readJournal(m.Id)} }),

@@ -262,7 +262,7 @@ func (c *change) declareSocket(op string, processor *messages.Object, declared *
 func (c *change) followDeclaration(there *messages.Object, before, spec *messages.Socket) *messages.Error {
 	var fields []string
 	for _, field := range settable(there.Kind) {
-		if field == runAheadField && !knowsRunAhead(c) {
+		if field == runAheadField && !knowsRunAhead(c) || field == callsPausedField {
 			continue
 		}
 		if field != "socket.queue" && sameSetting(field, there.GetSocket(), before) && !sameSetting(field, before, spec) {

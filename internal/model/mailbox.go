@@ -53,6 +53,9 @@ func (c *change) checkMailbox(op string, o *messages.Object) *messages.Error {
 
 // checkMailboxUpdate validates the key settings that an update names.
 func (c *change) checkMailboxUpdate(op string, o *messages.Object, fields []string) *messages.Error {
+	if refusal := checkPauseUpdate(c, op, o.Name, fields); refusal != nil {
+		return refusal
+	}
 	if refusal := checkRunAheadUpdate(c, op, o.Name, fields); refusal != nil {
 		return refusal
 	}

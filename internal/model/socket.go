@@ -139,6 +139,7 @@ func socketConfiguration(view kv.View, w func() *wires, o *messages.Object, q *m
 	if bounded := q.MaxLength > 0 || q.MaxLengthBytes > 0; bounded && q.Partition != s.Partition {
 		m.Queue, m.QueuePartition = s.Queue, q.Partition
 	}
+	m.Paused = s.CallsPaused && FeatureLevel(view) >= messages.LevelSocketPause
 	configureMailbox(view, s, m)
 	m.Schedule, m.Sinks = scheduleOf(view, o), sinksOf(view, o.Name)
 	if refers(view, reference{o.Kind, o.Id}, messages.Kind_KIND_PLUG) {

@@ -54,6 +54,7 @@ func Check(view kv.View) (err error) {
 	c.namedSchedules()
 	c.workflows()
 	c.journals()
+	c.retries()
 	c.values()
 	c.retention()
 	c.lines()

@@ -127,6 +127,10 @@ func (c *check) journalState(rec *call.Record, h *journal.Head) {
 	switch {
 	case h.Over:
 		c.that(h.Deadline == 0 && h.Awaits == 0 && !h.Upgrading && !rec.Paused && rec.Stalled == "", "call %s has ended, but is still marked as waiting", id)
+	case h.RewindWaits():
+		open := len(h.Children(c.view, h.Rewind.Request, math.MaxInt))
+		c.that(open == int(h.Rewind.Stopping), "the rewind of call %s waits for %d children, but %d are open", id, h.Rewind.Stopping, open)
+		c.that(rec.Held == messages.Hold_HOLD_SUSPENDED && h.Trial != "" && h.Deadline == 0 && h.Awaits == 0, "call %s can run before its rewind has completed", id)
 	case rec.State == messages.CallState_RUNNING:
 		c.that(h.Next.Time != 0, "call %s runs a turn that was not planned", id)
 		c.that(h.Commit() == "" || rec.Commit == h.Commit(), "call %s runs commit %s, but is pinned to %s", id, rec.Commit, h.Commit())
@@ -152,7 +156,7 @@ func (c *check) steps(heads map[uint64]*journal.Head) {
 		}
 		place, _ := call.Find(c.view, messages.CallIDFrom(rec.Parent))
 		h, parent := heads[place.Seq], c.calls[place.Seq]
-		c.that(h != nil && (h.Stopping || h.StalledSteps && !h.Over && (parent.Stalled != "" || parent.Held != messages.Hold_HOLD_SUSPENDED)),
+		c.that(h != nil && (h.Stopping || h.StalledSteps && !h.Over && (parent.Stalled != "" || h.RewindWaits() || parent.Held != messages.Hold_HOLD_SUSPENDED)),
 			"step %s is held, but its parent will not release it", rec.ID())
 	}
 }

@@ -62,6 +62,9 @@ func Journal(view kv.View, q *messages.GetJournalRequest, now int64) (*messages.
 func journalPage(view kv.View, h *journal.Head, q *messages.GetJournalRequest) *messages.Journal {
 	j := &messages.Journal{TotalTurns: h.Turns, Round: h.Number, Commit: h.Pin, Runtime: h.Runtime, Entries: h.Entries(), Size: h.Size,
 		Deadline: h.Deadline, OpenChildren: h.Open, Cancelling: h.Cancel != 0, Upgrading: h.Upgrading, UpgradeError: h.UpgradeError}
+	if j.Rewinds = h.Rewind.Count; h.Rewind.Done {
+		j.LastRewind = h.Rewind.Plan()
+	}
 	if !h.RerunOf.IsZero() {
 		j.RerunOf = h.RerunOf.String()
 	}
@@ -93,6 +96,9 @@ func Pins(view kv.View, processor string) []*messages.Pin { return journal.Pins(
 func (w *waits) suspended(rec *call.Record) *messages.Explanation {
 	h, why := journal.MustLoad(w.view, rec.Seq), &messages.Explanation{Since: rec.Lastupdated}
 	switch {
+	case h.RewindWaits():
+		why.Behind = h.Children(w.view, h.Rewind.Request, 1)[0].ID.String()
+		return because(why, Suspended, "rewinding to %s; waiting for the cancelled call %s to stop", h.Rewind.From, why.Behind)
 	case rec.Stalled != "":
 		return because(why, Stalled, "stalled: %s", rec.Stalled)
 	case rec.Paused:

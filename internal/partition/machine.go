@@ -130,7 +130,7 @@ var handlers = func() map[messages.CommandType]apply.Command {
 
 // own are the commands that concern several subjects.
 var own = []apply.Command{
-	apply.On(cancel), apply.On(steer), apply.Always(tick), apply.Always(retention.ClockGap), apply.Always(throttled), apply.Always(delivered),
+	apply.On(cancel), apply.On(steer), apply.On(retryNow), apply.Always(tick), apply.Always(retention.ClockGap), apply.Always(throttled), apply.Always(delivered),
 	apply.On(configureProcessor), apply.On(configureSocket), apply.Always(removeSocket), apply.Always(removeProcessor),
 	apply.On(retainCode),
 }

@@ -108,7 +108,8 @@ func Activity(view kv.View, q *messages.ActivityQuery, now int64) (all []*messag
 			a.Completed += int64(row.Completed() - row.Cancelled)
 			a.Failed += int64(row.Failed + row.Expired)
 		}
-		if a.Queued+a.Running+a.Completed == 0 && !a.LastFailed {
+		addProblems(view, k, a, now)
+		if a.Queued+a.Running+a.Completed+a.Retrying+a.Stalled == 0 && !a.LastFailed {
 			continue
 		}
 		a.Socket, a.OldestWait = socket.ID(view, k.Number), oldestWait(view, k, now)

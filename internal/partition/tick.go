@@ -130,7 +130,7 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return schedules.DropNamed(ctx, uint32(t.Number()), string(t.Value), budget)
 	case timer.DropItems:
 		return retention.DropItems(ctx, t.Number(), budget)
-	case timer.Deadline, timer.StopChildren, timer.SweepJournal, timer.FailAsks, timer.Broadcast:
+	case timer.Deadline, timer.StopChildren, timer.CancelCut, timer.SweepJournal, timer.FailAsks, timer.Broadcast:
 		return durable.Fire(ctx, t)
 	default:
 		apply.Fail("unknown timer kind %d", t.Kind)

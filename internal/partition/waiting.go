@@ -126,6 +126,10 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 	default:
 		return because(why, status, "the processor is %s", status) // paused, stopped
 	}
+	if k.Paused() && !rec.Resumes() {
+		why.Target = k.Config.Name
+		return because(why, Paused, "socket %s is paused", k.Config.Name)
+	}
 	if rec.RetryAt != 0 {
 		why.Until, why.Attempt = rec.RetryAt, rec.Attempt+1
 		return because(why, Retry, "retry in %s", apply.DurationText(rec.RetryAt-w.now))

@@ -42,6 +42,7 @@ func appendContext(b []byte, w *Work) []byte {
 		b = openTurn(member(b, "turn"), t.GetTurn())
 		b = intMember(b, "round", int64(t.Round))
 		b = hexMember(b, "seed", t.Seed)
+		b = intMember(b, "rewinds", int64(t.Rewinds))
 		b = intMember(b, "tag", int64(t.Tag))
 		b = boolMember(b, "upgrade", t.Upgrade)
 		b = stringMember(b, "runtime", t.Runtime)

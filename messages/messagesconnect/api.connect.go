@@ -89,6 +89,8 @@ const (
 	TasksCancelCallProcedure = "/flow.v1.Tasks/CancelCall"
 	// TasksCancelCallsProcedure is the fully-qualified name of the Tasks's CancelCalls RPC.
 	TasksCancelCallsProcedure = "/flow.v1.Tasks/CancelCalls"
+	// TasksRetryCallsProcedure is the fully-qualified name of the Tasks's RetryCalls RPC.
+	TasksRetryCallsProcedure = "/flow.v1.Tasks/RetryCalls"
 	// TasksListDeadProcedure is the fully-qualified name of the Tasks's ListDead RPC.
 	TasksListDeadProcedure = "/flow.v1.Tasks/ListDead"
 	// TasksSummarizeDeadProcedure is the fully-qualified name of the Tasks's SummarizeDead RPC.
@@ -251,6 +253,8 @@ const (
 	JournalsGetProcedure = "/flow.v1.Journals/Get"
 	// JournalsUpgradeProcedure is the fully-qualified name of the Journals's Upgrade RPC.
 	JournalsUpgradeProcedure = "/flow.v1.Journals/Upgrade"
+	// JournalsRewindProcedure is the fully-qualified name of the Journals's Rewind RPC.
+	JournalsRewindProcedure = "/flow.v1.Journals/Rewind"
 	// RecordingsGetProcedure is the fully-qualified name of the Recordings's Get RPC.
 	RecordingsGetProcedure = "/flow.v1.Recordings/Get"
 	// RecordingsGetProcessorProcedure is the fully-qualified name of the Recordings's GetProcessor RPC.
@@ -318,6 +322,9 @@ type TasksClient interface {
 	CancelCall(context.Context, *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error)
 	// Cancels several calls, each independently of the others.
 	CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error)
+	// Ends the retry delay of calls, and of the steps of durable calls. It adds no attempt, rate limits
+	// still apply, and calls that do not wait for a retry are not affected.
+	RetryCalls(context.Context, *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error)
 	// Lists dead letters, newest first.
 	ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error)
 	// Counts dead letters by socket and reason.
@@ -446,6 +453,12 @@ func NewTasksClient(httpClient connect.HTTPClient, baseURL string, opts ...conne
 			connect.WithSchema(tasksMethods.ByName("CancelCalls")),
 			connect.WithClientOptions(opts...),
 		),
+		retryCalls: connect.NewClient[messages.RetryCallsRequest, messages.RetryCallsResponse](
+			httpClient,
+			baseURL+TasksRetryCallsProcedure,
+			connect.WithSchema(tasksMethods.ByName("RetryCalls")),
+			connect.WithClientOptions(opts...),
+		),
 		listDead: connect.NewClient[messages.ListDeadRequest, messages.ListDeadResponse](
 			httpClient,
 			baseURL+TasksListDeadProcedure,
@@ -538,6 +551,7 @@ type tasksClient struct {
 	resolve       *connect.Client[messages.ResolveRequest, messages.ResolveResponse]
 	cancelCall    *connect.Client[messages.CancelCallRequest, messages.CallInfo]
 	cancelCalls   *connect.Client[messages.CancelCallsRequest, messages.CancelCallsResponse]
+	retryCalls    *connect.Client[messages.RetryCallsRequest, messages.RetryCallsResponse]
 	listDead      *connect.Client[messages.ListDeadRequest, messages.ListDeadResponse]
 	summarizeDead *connect.Client[messages.SummarizeDeadRequest, messages.DeadSummary]
 	getDead       *connect.Client[messages.GetDeadRequest, messages.DeadInfo]
@@ -625,6 +639,11 @@ func (c *tasksClient) CancelCall(ctx context.Context, req *connect.Request[messa
 // CancelCalls calls flow.v1.Tasks.CancelCalls.
 func (c *tasksClient) CancelCalls(ctx context.Context, req *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error) {
 	return c.cancelCalls.CallUnary(ctx, req)
+}
+
+// RetryCalls calls flow.v1.Tasks.RetryCalls.
+func (c *tasksClient) RetryCalls(ctx context.Context, req *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error) {
+	return c.retryCalls.CallUnary(ctx, req)
 }
 
 // ListDead calls flow.v1.Tasks.ListDead.
@@ -728,6 +747,9 @@ type TasksHandler interface {
 	CancelCall(context.Context, *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error)
 	// Cancels several calls, each independently of the others.
 	CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error)
+	// Ends the retry delay of calls, and of the steps of durable calls. It adds no attempt, rate limits
+	// still apply, and calls that do not wait for a retry are not affected.
+	RetryCalls(context.Context, *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error)
 	// Lists dead letters, newest first.
 	ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error)
 	// Counts dead letters by socket and reason.
@@ -852,6 +874,12 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 		connect.WithSchema(tasksMethods.ByName("CancelCalls")),
 		connect.WithHandlerOptions(opts...),
 	)
+	tasksRetryCallsHandler := connect.NewUnaryHandler(
+		TasksRetryCallsProcedure,
+		svc.RetryCalls,
+		connect.WithSchema(tasksMethods.ByName("RetryCalls")),
+		connect.WithHandlerOptions(opts...),
+	)
 	tasksListDeadHandler := connect.NewUnaryHandler(
 		TasksListDeadProcedure,
 		svc.ListDead,
@@ -956,6 +984,8 @@ func NewTasksHandler(svc TasksHandler, opts ...connect.HandlerOption) (string, h
 			tasksCancelCallHandler.ServeHTTP(w, r)
 		case TasksCancelCallsProcedure:
 			tasksCancelCallsHandler.ServeHTTP(w, r)
+		case TasksRetryCallsProcedure:
+			tasksRetryCallsHandler.ServeHTTP(w, r)
 		case TasksListDeadProcedure:
 			tasksListDeadHandler.ServeHTTP(w, r)
 		case TasksSummarizeDeadProcedure:
@@ -1047,6 +1077,10 @@ func (UnimplementedTasksHandler) CancelCall(context.Context, *connect.Request[me
 
 func (UnimplementedTasksHandler) CancelCalls(context.Context, *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.CancelCalls is not implemented"))
+}
+
+func (UnimplementedTasksHandler) RetryCalls(context.Context, *connect.Request[messages.RetryCallsRequest]) (*connect.Response[messages.RetryCallsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Tasks.RetryCalls is not implemented"))
 }
 
 func (UnimplementedTasksHandler) ListDead(context.Context, *connect.Request[messages.ListDeadRequest]) (*connect.Response[messages.ListDeadResponse], error) {
@@ -3239,6 +3273,10 @@ type JournalsClient interface {
 	// with the new code, and this method waits for the replay. If the new code does not behave as the
 	// journal recorded, the method fails with CONFLICT, and the call keeps its old code.
 	Upgrade(context.Context, *connect.Request[messages.UpgradeRequest]) (*connect.Response[messages.Journal], error)
+	// Like Upgrade, but the call continues from an earlier point, and repeats the work after it. The
+	// call keeps its ID. This method also waits until the unfinished children from that point on have
+	// been cancelled.
+	Rewind(context.Context, *connect.Request[messages.RewindRequest]) (*connect.Response[messages.RewindResponse], error)
 }
 
 // NewJournalsClient constructs a client for the flow.v1.Journals service. By default, it uses the
@@ -3264,6 +3302,12 @@ func NewJournalsClient(httpClient connect.HTTPClient, baseURL string, opts ...co
 			connect.WithSchema(journalsMethods.ByName("Upgrade")),
 			connect.WithClientOptions(opts...),
 		),
+		rewind: connect.NewClient[messages.RewindRequest, messages.RewindResponse](
+			httpClient,
+			baseURL+JournalsRewindProcedure,
+			connect.WithSchema(journalsMethods.ByName("Rewind")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -3271,6 +3315,7 @@ func NewJournalsClient(httpClient connect.HTTPClient, baseURL string, opts ...co
 type journalsClient struct {
 	get     *connect.Client[messages.GetJournalRequest, messages.Journal]
 	upgrade *connect.Client[messages.UpgradeRequest, messages.Journal]
+	rewind  *connect.Client[messages.RewindRequest, messages.RewindResponse]
 }
 
 // Get calls flow.v1.Journals.Get.
@@ -3283,6 +3328,11 @@ func (c *journalsClient) Upgrade(ctx context.Context, req *connect.Request[messa
 	return c.upgrade.CallUnary(ctx, req)
 }
 
+// Rewind calls flow.v1.Journals.Rewind.
+func (c *journalsClient) Rewind(ctx context.Context, req *connect.Request[messages.RewindRequest]) (*connect.Response[messages.RewindResponse], error) {
+	return c.rewind.CallUnary(ctx, req)
+}
+
 // JournalsHandler is an implementation of the flow.v1.Journals service.
 type JournalsHandler interface {
 	// Returns the status of a durable call and a page of its turns.
@@ -3291,6 +3341,10 @@ type JournalsHandler interface {
 	// with the new code, and this method waits for the replay. If the new code does not behave as the
 	// journal recorded, the method fails with CONFLICT, and the call keeps its old code.
 	Upgrade(context.Context, *connect.Request[messages.UpgradeRequest]) (*connect.Response[messages.Journal], error)
+	// Like Upgrade, but the call continues from an earlier point, and repeats the work after it. The
+	// call keeps its ID. This method also waits until the unfinished children from that point on have
+	// been cancelled.
+	Rewind(context.Context, *connect.Request[messages.RewindRequest]) (*connect.Response[messages.RewindResponse], error)
 }
 
 // NewJournalsHandler builds an HTTP handler from the service implementation. It returns the path on
@@ -3312,12 +3366,20 @@ func NewJournalsHandler(svc JournalsHandler, opts ...connect.HandlerOption) (str
 		connect.WithSchema(journalsMethods.ByName("Upgrade")),
 		connect.WithHandlerOptions(opts...),
 	)
+	journalsRewindHandler := connect.NewUnaryHandler(
+		JournalsRewindProcedure,
+		svc.Rewind,
+		connect.WithSchema(journalsMethods.ByName("Rewind")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/flow.v1.Journals/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case JournalsGetProcedure:
 			journalsGetHandler.ServeHTTP(w, r)
 		case JournalsUpgradeProcedure:
 			journalsUpgradeHandler.ServeHTTP(w, r)
+		case JournalsRewindProcedure:
+			journalsRewindHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -3333,6 +3395,10 @@ func (UnimplementedJournalsHandler) Get(context.Context, *connect.Request[messag
 
 func (UnimplementedJournalsHandler) Upgrade(context.Context, *connect.Request[messages.UpgradeRequest]) (*connect.Response[messages.Journal], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Journals.Upgrade is not implemented"))
+}
+
+func (UnimplementedJournalsHandler) Rewind(context.Context, *connect.Request[messages.RewindRequest]) (*connect.Response[messages.RewindResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Journals.Rewind is not implemented"))
 }
 
 // RecordingsClient is a client for the flow.v1.Recordings service.

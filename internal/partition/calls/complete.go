@@ -292,6 +292,7 @@ func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *mess
 		return
 	}
 	ctx.RecordRetry(k, rec.Call)
+	trackFailure(ctx, k, rec)
 	delay := Backoff(first, rec.Tries, c.Jitter)
 	if after := c.GetFailure().GetRetryAfter(); after > 0 && ctx.Partition.Level >= messages.LevelRetryAfter {
 		if delay = apply.Micros(after); ctx.Partition.Level < messages.LevelDurable {

@@ -105,6 +105,9 @@ func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason 
 	rec.Crashes++
 	note := storedtext.WorkerDied.At(ctx.Partition.Level, rec.Crashes, messages.MaxCrashes, reason)
 	if rec.Crashes < messages.MaxCrashes {
+		if !rec.Kind.Durable() { // a durable call can continue for months after a crash
+			trackFailure(ctx, k, rec)
+		}
 		ctx.RecordRetry(k, rec.Call)
 		requeue(ctx, k, rec, call.Retried, note)
 		return

@@ -36,6 +36,7 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 	rec.Large = rec.Large || len(given) > 0
 	ctx.Enter(k, state, rec.Size)
 	ctx.RecordEnd(k, rec.Call)
+	trackEnd(ctx, k, rec)
 	k.Ended.Add(ctx.Tx, stateindex.Of(state), rec.Seq)
 	retention.CallEnded(ctx, k, rec)
 	if state == messages.CallState_FINISHED {

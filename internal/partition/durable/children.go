@@ -38,7 +38,7 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 		}
 		return stored
 	}
-	id := messages.ChildID(rec.ID(), h.Seed[:], r.Digest, r.Ordinal, requests.Partition(ctx, r))
+	id := messages.ChildID(rec.ID(), h.ChildSeed(), r.Digest, r.Ordinal, requests.Partition(ctx, r))
 	step := &messages.Step{Request: r.Number, Round: h.Number, Hops: rec.Hops, Commit: childCommit(ctx, k, h, r),
 		Supervised: ctx.Partition.Level >= messages.LevelChildren, Closure: closure}
 	if r.Kind == messages.RequestKind_REQUEST_WORKFLOW && h.Pin != "" && ctx.Partition.Level >= messages.LevelChildren {
@@ -109,7 +109,7 @@ func (Journals) ChildEnded(ctx *apply.Context, m *messages.EndedStep) {
 		return
 	}
 	child, open := h.Child(ctx.Tx, m.Step.Request)
-	if !open {
+	if !open || h.Rewind.Count > 0 && child.ID != messages.CallIDFrom(m.Call) { // a rewind reuses request numbers
 		return
 	}
 	values.AddNames(ctx, messages.References(m.Result))
@@ -119,6 +119,8 @@ func (Journals) ChildEnded(ctx *apply.Context, m *messages.EndedStep) {
 	switch {
 	case h.Over && failed(m.State):
 		orphan(ctx, child.ID)
+	case h.RewindWaits():
+		childStopped(ctx, h, child)
 	case !h.Over && h.Next.Time == 0: // the commit of a planned turn wakes the call
 		wake(ctx, h.Seq)
 	}

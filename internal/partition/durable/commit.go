@@ -25,6 +25,10 @@ const maxText = 256
 // the call, and none of it is sent.
 func (Journals) Completed(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
 	h := journal.MustLoad(ctx.Tx, rec.Seq)
+	if h.TriesRewind() {
+		endTrial(ctx, k, rec, h, c)
+		return
+	}
 	call.AppendLog(ctx.Tx, rec, c.Log)
 	if reason := stallReason(h, c); reason != "" {
 		stall(ctx, k, rec, h, reason)
@@ -115,9 +119,7 @@ const digestSize = 16
 // commit records the planned turn and sends its requests.
 func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, c *messages.Changes) {
 	if h.Trial != "" {
-		unpin(ctx, k, h.Pin)
-		h.Pin, h.Trial, h.Upgrading, h.Runtime = h.Trial, "", false, ""
-		h.RelaxDeadline(ctx.Tx)
+		adoptTrial(ctx, k, h)
 	}
 	if h.Runtime == "" {
 		h.Runtime = call.Cut(c.Runtime, messages.MaxName)
@@ -144,6 +146,16 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 	sendReplies(ctx, rec, c.Replies)
 	h.AddTurn(ctx.Tx, t, h.Next.Through)
 	h.Tag, h.Next = rec.Attempt, journal.Plan{}
+	if h.Rewinding() { // this turn was running when the rewind was requested
+		h.Rewind.Cut = findCut(ctx.Tx, h, h.Rewind.From)
+	}
+}
+
+// adoptTrial completes an upgrade.
+func adoptTrial(ctx *apply.Context, k *socket.Socket, h *journal.Head) {
+	unpin(ctx, k, h.Pin)
+	h.Pin, h.Trial, h.Upgrading, h.Runtime = h.Trial, "", false, ""
+	h.RelaxDeadline(ctx.Tx)
 }
 
 // finish ends a call with the outcome that its function chose. Its open children keep running.

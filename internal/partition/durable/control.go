@@ -38,7 +38,7 @@ func Steer(ctx *apply.Context, rec *call.Record, m *messages.Steer) (*messages.R
 		current := currentCode(ctx, ctx.Processor(k.Config.Processor), rec).Commit
 		h.UpgradeError = ""
 		if !h.Upgrading && h.Pin != "" && (h.Pin != current || rec.Stalled != "") {
-			h.Upgrading = true
+			h.Upgrading, h.Rewind.From = true, ""
 			rec.Note(ctx.Now, call.Upgraded, workflows.By(m.By))
 		}
 	case m.Pause == rec.Paused && (m.Pause || rec.Stalled == ""):

@@ -15,7 +15,7 @@ import (
 )
 
 // Commands lists the commands for durable calls, and the answers that workflows also accept.
-var Commands = []apply.Command{apply.Always(Orphan), apply.On(Rerun), apply.On(Answer), apply.On(Ask), apply.On(AnswerSocket), apply.Always(Undelivered)}
+var Commands = []apply.Command{apply.Always(Orphan), apply.On(Rerun), apply.On(Rewind), apply.On(Answer), apply.On(Ask), apply.On(AnswerSocket), apply.Always(Undelivered)}
 
 // Journals implements apply.Journals.
 type Journals struct{}
@@ -28,6 +28,9 @@ func settle(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 	}
 	h.Save(ctx.Tx)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	if h.RewindWaits() {
+		return
+	}
 	if h.Upgrading || !rec.Paused && rec.Stalled == "" && hasTurn(h, ctx.Now) {
 		calls.Wake(ctx, k, rec)
 	}
@@ -69,6 +72,8 @@ func Fire(ctx *apply.Context, t timer.Timer) int {
 	switch t.Kind {
 	case timer.StopChildren:
 		return max(1, stopChildren(ctx, t.Number(), uint32(t.From())))
+	case timer.CancelCut:
+		return max(1, cancelCut(ctx, t.Number(), uint32(t.From())))
 	case timer.FailAsks:
 		return max(1, failAsks(ctx, inbox.Inbox(t.Number()), apply.MaxWork))
 	case timer.Broadcast:

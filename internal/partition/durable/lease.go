@@ -147,6 +147,9 @@ func addTurn(view kv.View, h *journal.Head, start *messages.Start, inputs []*mes
 		Seed: h.Seed[:], Round: h.Number, Tag: h.Tag, Upgrade: h.Trial != "", Runtime: h.Runtime, Version: h.Version,
 	}
 	t.Turn.Number, t.Turn.Inputs = h.Turns+1, inputs
+	if t.Rewinds = h.Rewind.Count; h.TriesRewind() {
+		t.Turn = trialTurn(view, h)
+	}
 	if plant.On(plant.TagIsCounter) && t.Tag != 0 {
 		t.Tag = h.Turns
 	}
@@ -154,7 +157,7 @@ func addTurn(view kv.View, h *journal.Head, start *messages.Start, inputs []*mes
 		t.Tag = 0
 	}
 	if !warm || t.Tag == 0 {
-		t.History = shortHistory(view, h, h.Turns)
+		t.History = shortHistory(view, h, t.Turn.Number-1)
 	}
 	start.Turn = t
 	if args := h.Arguments(view); args != nil {

@@ -45,7 +45,7 @@ func Rerun(ctx *apply.Context, m *messages.RerunCall) (*messages.Reply, *message
 // Again is Rerun for a call that was found, and a new ID that is known to be unused.
 func Again(ctx *apply.Context, old *call.Record, m *messages.RerunCall) (*messages.Reply, *messages.Error) {
 	id, args, subject := messages.CallIDFrom(m.Call.Id), call.Arguments(ctx.Tx, old), "call "+old.ID().String()
-	k, from := ctx.MustSocket(old.Socket), &source{Head: &journal.Head{}}
+	k, from := calls.SocketOrSuccessor(ctx, old.Socket, m.Successor), &source{Head: &journal.Head{}}
 	h, begun := journal.Load(ctx.Tx, old.Seq)
 	if begun {
 		from.Head = h
@@ -82,6 +82,7 @@ func Again(ctx *apply.Context, old *call.Record, m *messages.RerunCall) (*messag
 	calls.KeepTick(ctx, rec, old)
 	if begun {
 		copied := from.copyTo(ctx, rec)
+		copied.Socket = k.Number
 		if copied.RerunOf = old.ID(); code != nil {
 			copied.Pin = pin(ctx, p, code)
 		}

@@ -50,7 +50,7 @@ func sendAnswer(ctx *apply.Context, rec *call.Record, h *journal.Head, r, stored
 			f = &messages.Failure{Type: messages.FailureUndeliverable, Message: reasonEnded}
 		}
 	}
-	id := messages.ChildID(rec.ID(), h.Seed[:], r.Digest, r.Ordinal, to.Partition())
+	id := messages.ChildID(rec.ID(), h.ChildSeed(), r.Digest, r.Ordinal, to.Partition())
 	switch asks := r.Kind == messages.RequestKind_REQUEST_ASK; {
 	case f != nil:
 		if asks {

@@ -63,7 +63,7 @@ func addStep(view kv.View, rec *call.Record, start *messages.Start, warm bool) (
 	}
 	closure := rec.Step.Closure
 	t := &messages.TurnStart{Turn: &messages.Turn{Number: closure.Turn + 1}, Seed: h.Seed[:], Round: h.Number, Tag: closure.Tag, Runtime: h.Runtime, Version: h.Version,
-		Step: &messages.StepStart{Parent: parent.Id, Kind: parent.Kind, Request: rec.Step.Request, Name: closure.Name}}
+		Rewinds: h.Rewind.Count, Step: &messages.StepStart{Parent: parent.Id, Kind: parent.Kind, Request: rec.Step.Request, Name: closure.Name}}
 	if !warm {
 		t.History = shortHistory(view, h, closure.Turn)
 	}

@@ -21,7 +21,7 @@ import (
 // Redrive retries dead letters, each as a new call or message.
 func Redrive(ctx *apply.Context, c *messages.RedriveDead) (*messages.Reply, *messages.Error) {
 	return each(ctx, opRedrive, c.Ids, func(id messages.CallID) (*messages.Reply, *messages.Error) {
-		return redriveOne(ctx, id, c.Owner)
+		return redriveOne(ctx, id, c.Owner, c.Successor)
 	})
 }
 
@@ -30,7 +30,7 @@ func Redrive(ctx *apply.Context, c *messages.RedriveDead) (*messages.Reply, *mes
 func RedriveLatest(ctx *apply.Context, id messages.CallID) (bool, *messages.Error) {
 	for ; calls.Known(ctx, id); id = dead.RedrivenID(id, ctx.Group) {
 		if _, ok := dead.Find(ctx.Tx, id); ok {
-			_, refusal := redriveOne(ctx, id, "")
+			_, refusal := redriveOne(ctx, id, "", "")
 			return refusal == nil, refusal
 		}
 	}
@@ -38,7 +38,7 @@ func RedriveLatest(ctx *apply.Context, id messages.CallID) (bool, *messages.Erro
 }
 
 // redriveOne retries one dead letter. A repeated request returns the result of the first.
-func redriveOne(ctx *apply.Context, id messages.CallID, owner string) (*messages.Reply, *messages.Error) {
+func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string) (*messages.Reply, *messages.Error) {
 	l, ok := dead.Find(ctx.Tx, id)
 	if !ok {
 		again := dead.RedrivenID(id, ctx.Group)
@@ -65,14 +65,14 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner string) (*messages
 			Tracking: l.Call.Tracking, Parent: l.Call.Id, Trace: messages.Follows(l.Call.Trace)})
 	}
 	if _, edited := dead.Edited(ctx.Tx, l.Letter); l.Call.Kind.Durable() && !edited { // other arguments would not match the journal
-		reply, refusal := durable.Again(ctx, l.Call, &messages.RerunCall{Call: &messages.Enqueue{Id: again.Bytes(), Owner: owner, Tracking: l.Call.Tracking}})
+		reply, refusal := durable.Again(ctx, l.Call, &messages.RerunCall{Call: &messages.Enqueue{Id: again.Bytes(), Owner: owner, Tracking: l.Call.Tracking}, Successor: successor})
 		if refusal == nil {
 			retention.DropLetter(ctx, l.Letter)
 		}
 		return reply, refusal
 	}
 	size := call.Size(arguments)
-	k, refusal := target(ctx, id, l)
+	k, refusal := target(ctx, id, l, successor)
 	if refusal == nil {
 		refusal = calls.CheckArguments(ctx, again, opRedrive, func() string { return "dead letter " + id.String() }, arguments)
 	}
@@ -118,7 +118,7 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 		}
 		return reply, refusal
 	}
-	k, refusal := target(ctx, messages.CallIDFrom(a.Id), l)
+	k, refusal := target(ctx, messages.CallIDFrom(a.Id), l, "")
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -146,9 +146,9 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 }
 
 // target returns the socket that receives a retried letter.
-func target(ctx *apply.Context, id messages.CallID, l dead.Content) (*socket.Socket, *messages.Error) {
+func target(ctx *apply.Context, id messages.CallID, l dead.Content, successor string) (*socket.Socket, *messages.Error) {
 	c := l.Shown()
-	if k, ok := ctx.Socket(c.Socket); ok && k.Stage == socket.Open {
+	if k := calls.SocketOrSuccessor(ctx, c.Socket, successor); k != nil && k.Stage == socket.Open {
 		return k, nil
 	}
 	return nil, messages.Errorf(messages.NotFound, opRedrive, "dead letter "+id.String(), "target socket %s no longer exists", c.Name)

@@ -121,6 +121,7 @@ class Execution extends Transaction {
   constructor(actor, actorId, seed, version) {
     super(actor, actorId);
     this.seed = seed;
+    this.rewinds = 0;
     this.version = version;
     this.commitsAnswers = version >= 2;
   }

@@ -33,6 +33,7 @@ import (
 type Durable struct {
 	coroutine
 	id, seed string
+	rewinds  int
 	version  int // of the replay rules
 	function *function
 	actor    *actor                  // nil unless it is a method

@@ -169,7 +169,7 @@ func (e *cacheEntry) catchUp(a *attempt, f *function) (missing int, err error) {
 // a recorded turn that the attempt lacks.
 func (d *Durable) serves(a *attempt) (usable, known bool) {
 	switch t := a.context.Turn; {
-	case d.seed != t.Seed:
+	case d.seed != t.Seed || d.rewinds != t.Rewinds:
 		return false, true
 	case t.Tag == 0:
 		return d.partlyBy == a.call.Attempt && d.turn.Number < t.Number, true

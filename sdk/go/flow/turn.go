@@ -22,6 +22,7 @@ var runtimeName = "go " + strings.Join(strings.SplitN(strings.TrimPrefix(runtime
 // A turn is a new or a recorded turn of the worker protocol.
 type turn struct {
 	Number, Tag, Attempt, Version int
+	Rewinds                       int
 	Time, Deadline                int64
 	Seed                          string
 	More, Upgrade                 bool
@@ -60,7 +61,7 @@ type ending struct {
 
 // newDurable returns a function that is ready for its first turn.
 func newDurable(id string, f *function, a *attempt) *Durable {
-	d := &Durable{id: id, seed: a.context.Turn.Seed, version: max(a.context.Turn.Version, 1), function: f,
+	d := &Durable{id: id, seed: a.context.Turn.Seed, rewinds: a.context.Turn.Rewinds, version: max(a.context.Turn.Version, 1), function: f,
 		ordinals: map[string]int{}, open: map[int]*future{}, answers: map[string][]input{}}
 	d.start(func() {
 		r, state := a.runner, any(nil)

@@ -183,8 +183,13 @@ func (h *Head) EndChild(tx kv.Tx, c Child, failed bool) {
 	h.Open--
 	tx.Delete(h.key(openEntry, c.Request))
 	if failed {
-		tx.Set(h.key(failedEntry, c.Request), binary.BigEndian.AppendUint32(append(make([]byte, 0, 20), c.ID[:]...), h.Inputs))
+		h.putFailed(tx, c.Request, c.ID)
 	}
+}
+
+// putFailed records that the last input is the failure of a child.
+func (h *Head) putFailed(tx kv.Tx, request uint32, child messages.CallID) {
+	tx.Set(h.key(failedEntry, request), binary.BigEndian.AppendUint32(append(make([]byte, 0, 20), child[:]...), h.Inputs))
 }
 
 // PendingFailures returns the requests whose children failed and whose outcome no turn has received.

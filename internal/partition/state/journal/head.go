@@ -55,6 +55,8 @@ type Head struct {
 	StalledSteps bool // open steps may be held because their closures could not be rebuilt
 
 	RerunOf, Again messages.CallID
+
+	Rewind Rewind
 }
 
 // Round is the part of a head that continue_as_new resets.
@@ -123,6 +125,9 @@ const hasAwaitedChildren = 1 << 7
 // hasStalledSteps is the stored flag for Head.StalledSteps.
 const hasStalledSteps = 1 << 8
 
+// hasRewind is the stored flag of a head that contains Head.Rewind.
+const hasRewind = 1 << 10
+
 // counters lists the 32-bit numbers in their stored order.
 func (h *Head) counters() [14]*uint32 {
 	return [...]*uint32{&h.Number, &h.Version, &h.Turns, &h.Requests, &h.Inputs, &h.Delivered, &h.Open, &h.Awaits,
@@ -143,6 +148,9 @@ func (h *Head) Save(tx kv.Tx) {
 	if h.StalledSteps {
 		flags |= hasStalledSteps
 	}
+	if h.Rewind != (Rewind{}) {
+		flags |= hasRewind
+	}
 	b := binary.AppendUvarint(make([]byte, 0, 128), flags)
 	for _, n := range h.counters() {
 		b = binary.AppendUvarint(b, uint64(*n))
@@ -159,6 +167,9 @@ func (h *Head) Save(tx kv.Tx) {
 		for _, request := range h.AwaitedChildren {
 			b = binary.AppendUvarint(b, uint64(request))
 		}
+	}
+	if flags&hasRewind != 0 {
+		b = h.Rewind.append(b)
 	}
 	if !h.RerunOf.IsZero() || !h.Again.IsZero() {
 		b = append(append(b, h.RerunOf[:]...), h.Again[:]...)
@@ -201,6 +212,9 @@ func readHead(seq uint64, value []byte) *Head {
 		for range r.Uint() {
 			h.AwaitedChildren = append(h.AwaitedChildren, uint32(r.Uint()))
 		}
+	}
+	if flags&hasRewind != 0 {
+		h.Rewind = readRewind(&r)
 	}
 	if r.More() {
 		h.RerunOf, h.Again = messages.CallIDFrom(r.Bytes(16)), messages.CallIDFrom(r.Bytes(16))

@@ -76,6 +76,7 @@ type Socket struct {
 	Metrics metric.Head
 
 	RetainedBytes uint64 // the sum of Call.RetainedBytes over its finished calls
+	Retries
 }
 
 // String is what refusals call it.
@@ -129,7 +130,14 @@ func (s *Socket) rests() bool {
 	return rests
 }
 
+// Paused reports whether a user has paused the socket. A deletion ends the pause, because the socket
+// could otherwise never be drained or resumed.
+func (s *Socket) Paused() bool { return s.Config.Paused && s.Stage == Open }
+
 func (s *Socket) admits() bool {
+	if s.Paused() {
+		return false
+	}
 	if !s.Config.Ordered {
 		return true
 	}
@@ -263,6 +271,9 @@ func (s *Socket) readState(value []byte) {
 	if r.More() {
 		s.RetainedBytes = r.Uint()
 	}
+	if r.More() {
+		s.Retries = Retries{r.Uint(), r.Uint()}
+	}
 }
 
 // SaveState writes how the socket's calls stand.
@@ -289,15 +300,19 @@ func (s *Socket) SaveState(tx kv.Tx) {
 	for _, back := range s.Ended.Backs {
 		b = binary.AppendUvarint(b, back)
 	}
-	if s.Metrics.Started() || s.RetainedBytes > 0 { // never below LevelMetrics
+	hasRetries := s.Retries != Retries{}
+	if s.Metrics.Started() || s.RetainedBytes > 0 || hasRetries { // never below LevelMetrics
 		b = s.Metrics.Append(s.append(binary.AppendUvarint(b, s.Pending)))
 	} else if s.Scheduling != (Scheduling{}) { // never below LevelDurable
 		b = s.append(binary.AppendUvarint(b, s.Pending))
 	} else if s.Pending > 0 { // never below LevelExemptRuns
 		b = binary.AppendUvarint(b, s.Pending)
 	}
-	if s.RetainedBytes > 0 { // never below LevelBlobs
+	if s.RetainedBytes > 0 || hasRetries { // never below LevelBlobs
 		b = binary.AppendUvarint(b, s.RetainedBytes)
+	}
+	if hasRetries {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, s.Retrying), s.FailedAttempts)
 	}
 	tx.Set(numbered(states, s.Number), b)
 	if !s.Limit.None() && !plant.On(plant.RateForgotten) {

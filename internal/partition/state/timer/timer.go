@@ -64,6 +64,7 @@ const (
 	StopChildren Kind = 49 // a durable call continues to cancel its children; target: its position, value: from which request
 	SweepJournal Kind = 50 // a durable call's earlier rounds continue to be deleted; target: its position
 	ForceSteps   Kind = 51 // a supervised call continues to force its steps; target: its position, value: from which step
+	CancelCut    Kind = 53 // a rewind continues to cancel children; target and value: as for StopChildren
 	FailAsks     Kind = 54 // the asks to an ended call continue to fail; target: its position
 	Broadcast    Kind = 55 // answers to a socket continue to be delivered; target: its number
 

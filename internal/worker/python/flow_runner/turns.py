@@ -28,8 +28,8 @@ REPLAY_SLICE = 0.005  # seconds of replay after which a shared worker serves its
 class Entry:
     """A cached execution."""
 
-    def __init__(self, execution: Execution):
-        self.execution = execution
+    def __init__(self, execution: Execution, rewinds: int):
+        self.execution, self.rewinds = execution, rewinds
         self.ran = 0  # the attempt that ran its last turn, which may not have committed; 0 if that turn was replayed
         self.partial = 0  # the attempt of a turn that is still replaying
         self.size = EXECUTION_BYTES
@@ -49,7 +49,7 @@ class Entry:
     def is_valid(self, attempt: Attempt) -> bool | None:
         """Reports whether an attempt can continue the execution. None means that it depends on the record of its last turn."""
         turn, step, execution = attempt.context["turn"], attempt.context.get("step"), self.execution
-        if execution.seed != turn["seed"]:
+        if execution.seed != turn["seed"] or self.rewinds != turn.get("rewinds", 0):
             return False
         if not turn.get("tag"):
             return self.partial == attempt.number
@@ -119,7 +119,7 @@ def turn_slices(attempt: Attempt) -> Generator[None, None, Answer | None]:
                 return MISS, b"1", NOTHING, b""
             if entry:
                 entry.discard()
-            entry = Entry((CheckedExecution if attempt.runner.hello.get("checked") else Execution)(program_of(attempt), turn["seed"], turn.get("version", 1)))
+            entry = Entry((CheckedExecution if attempt.runner.hello.get("checked") else Execution)(program_of(attempt), turn["seed"], turn.get("version", 1)), turn.get("rewinds", 0))
         execution = entry.execution
         if history:
             yield from replay(entry, attempt, call)
