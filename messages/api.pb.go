@@ -2187,7 +2187,11 @@ type HealthReport struct {
 	// The number of failing sockets, including any that were omitted because of `rows`.
 	Failing int32 `protobuf:"varint,2,opt,name=failing,proto3" json:"failing,omitempty"`
 	// The number of sockets with a backlog, including any that were omitted because of `rows`.
-	Backlog       int32 `protobuf:"varint,3,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	Backlog int32 `protobuf:"varint,3,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	// Problems that need attention, whatever the state of their sockets. At most `rows` are listed.
+	Warnings []*SocketWarning `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// The number of warnings, including any that were omitted.
+	TotalWarnings int32 `protobuf:"varint,5,opt,name=total_warnings,json=totalWarnings,proto3" json:"total_warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2239,6 +2243,20 @@ func (x *HealthReport) GetFailing() int32 {
 func (x *HealthReport) GetBacklog() int32 {
 	if x != nil {
 		return x.Backlog
+	}
+	return 0
+}
+
+func (x *HealthReport) GetWarnings() []*SocketWarning {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *HealthReport) GetTotalWarnings() int32 {
+	if x != nil {
+		return x.TotalWarnings
 	}
 	return 0
 }
@@ -2349,6 +2367,70 @@ func (x *SocketHealth) GetOldestWait() int64 {
 	return 0
 }
 
+// A problem of a socket's unfinished calls.
+type SocketWarning struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The socket's name.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// One of `retrying`, `blocked`, `stalled` or `paused`.
+	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The problem, as a phrase for people to read.
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SocketWarning) Reset() {
+	*x = SocketWarning{}
+	mi := &file_messages_api_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SocketWarning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SocketWarning) ProtoMessage() {}
+
+func (x *SocketWarning) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SocketWarning.ProtoReflect.Descriptor instead.
+func (*SocketWarning) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *SocketWarning) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *SocketWarning) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *SocketWarning) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type ListMailboxesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The socket's name or ID. For an actor class, use the socket of any method, because all methods
@@ -2366,7 +2448,7 @@ type ListMailboxesRequest struct {
 
 func (x *ListMailboxesRequest) Reset() {
 	*x = ListMailboxesRequest{}
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2460,7 @@ func (x *ListMailboxesRequest) String() string {
 func (*ListMailboxesRequest) ProtoMessage() {}
 
 func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[31]
+	mi := &file_messages_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2473,7 @@ func (x *ListMailboxesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesRequest.ProtoReflect.Descriptor instead.
 func (*ListMailboxesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{31}
+	return file_messages_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListMailboxesRequest) GetSocket() string {
@@ -2433,7 +2515,7 @@ type ListMailboxesResponse struct {
 
 func (x *ListMailboxesResponse) Reset() {
 	*x = ListMailboxesResponse{}
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2445,7 +2527,7 @@ func (x *ListMailboxesResponse) String() string {
 func (*ListMailboxesResponse) ProtoMessage() {}
 
 func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[32]
+	mi := &file_messages_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2458,7 +2540,7 @@ func (x *ListMailboxesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMailboxesResponse.ProtoReflect.Descriptor instead.
 func (*ListMailboxesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{32}
+	return file_messages_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListMailboxesResponse) GetMailboxes() []*Mailbox {
@@ -2510,7 +2592,7 @@ type Mailbox struct {
 
 func (x *Mailbox) Reset() {
 	*x = Mailbox{}
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2522,7 +2604,7 @@ func (x *Mailbox) String() string {
 func (*Mailbox) ProtoMessage() {}
 
 func (x *Mailbox) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[33]
+	mi := &file_messages_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2535,7 +2617,7 @@ func (x *Mailbox) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mailbox.ProtoReflect.Descriptor instead.
 func (*Mailbox) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{33}
+	return file_messages_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Mailbox) GetKey() string {
@@ -2647,7 +2729,7 @@ type UpdateMailboxRequest struct {
 
 func (x *UpdateMailboxRequest) Reset() {
 	*x = UpdateMailboxRequest{}
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2741,7 @@ func (x *UpdateMailboxRequest) String() string {
 func (*UpdateMailboxRequest) ProtoMessage() {}
 
 func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[34]
+	mi := &file_messages_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2754,7 @@ func (x *UpdateMailboxRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMailboxRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMailboxRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{34}
+	return file_messages_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *UpdateMailboxRequest) GetSocket() string {
@@ -2738,7 +2820,7 @@ type ListActorsRequest struct {
 
 func (x *ListActorsRequest) Reset() {
 	*x = ListActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2750,7 +2832,7 @@ func (x *ListActorsRequest) String() string {
 func (*ListActorsRequest) ProtoMessage() {}
 
 func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[35]
+	mi := &file_messages_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2763,7 +2845,7 @@ func (x *ListActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsRequest.ProtoReflect.Descriptor instead.
 func (*ListActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{35}
+	return file_messages_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListActorsRequest) GetClass() string {
@@ -2815,7 +2897,7 @@ type ListActorsResponse struct {
 
 func (x *ListActorsResponse) Reset() {
 	*x = ListActorsResponse{}
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2827,7 +2909,7 @@ func (x *ListActorsResponse) String() string {
 func (*ListActorsResponse) ProtoMessage() {}
 
 func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[36]
+	mi := &file_messages_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2840,7 +2922,7 @@ func (x *ListActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActorsResponse.ProtoReflect.Descriptor instead.
 func (*ListActorsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{36}
+	return file_messages_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListActorsResponse) GetActors() []*ActorInfo {
@@ -2875,7 +2957,7 @@ type GetActorRequest struct {
 
 func (x *GetActorRequest) Reset() {
 	*x = GetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2887,7 +2969,7 @@ func (x *GetActorRequest) String() string {
 func (*GetActorRequest) ProtoMessage() {}
 
 func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[37]
+	mi := &file_messages_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2900,7 +2982,7 @@ func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActorRequest.ProtoReflect.Descriptor instead.
 func (*GetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{37}
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GetActorRequest) GetClass() string {
@@ -2930,7 +3012,7 @@ type ReadMapRequest struct {
 
 func (x *ReadMapRequest) Reset() {
 	*x = ReadMapRequest{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3024,7 @@ func (x *ReadMapRequest) String() string {
 func (*ReadMapRequest) ProtoMessage() {}
 
 func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3037,7 @@ func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMapRequest.ProtoReflect.Descriptor instead.
 func (*ReadMapRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReadMapRequest) GetClass() string {
@@ -2995,7 +3077,7 @@ type WatchActorRequest struct {
 
 func (x *WatchActorRequest) Reset() {
 	*x = WatchActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3007,7 +3089,7 @@ func (x *WatchActorRequest) String() string {
 func (*WatchActorRequest) ProtoMessage() {}
 
 func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3020,7 +3102,7 @@ func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorRequest.ProtoReflect.Descriptor instead.
 func (*WatchActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WatchActorRequest) GetClass() string {
@@ -3063,7 +3145,7 @@ type WatchActorResponse struct {
 
 func (x *WatchActorResponse) Reset() {
 	*x = WatchActorResponse{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3075,7 +3157,7 @@ func (x *WatchActorResponse) String() string {
 func (*WatchActorResponse) ProtoMessage() {}
 
 func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3088,7 +3170,7 @@ func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorResponse.ProtoReflect.Descriptor instead.
 func (*WatchActorResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WatchActorResponse) GetNotifications() []*Notification {
@@ -3118,7 +3200,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3130,7 +3212,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3225,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Notification) GetValue() string {
@@ -3188,7 +3270,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3282,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3295,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -3279,7 +3361,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3291,7 +3373,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3304,7 +3386,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -3358,7 +3440,7 @@ type ActorInfo struct {
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3452,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3465,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -3479,7 +3561,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3491,7 +3573,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3504,7 +3586,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -3550,7 +3632,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3562,7 +3644,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3575,7 +3657,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -3612,7 +3694,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3624,7 +3706,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3637,7 +3719,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -3659,6 +3741,158 @@ func (x *UpgradeRequest) GetTimeout() int64 {
 		return x.Timeout
 	}
 	return 0
+}
+
+type RewindRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The durable call's ID.
+	Id    string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Owner string `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	// How long to wait, in milliseconds. If 0, waits until the client disconnects.
+	Timeout int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// The name of a socket or a step. The call returns to the turn that first requested it. A call
+	// that has not requested it is only upgraded.
+	From string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
+	// If true, a call that is already on the current code is skipped.
+	SkipCurrent bool `protobuf:"varint,5,opt,name=skip_current,json=skipCurrent,proto3" json:"skip_current,omitempty"`
+	// If true, only returns the plan. The call is not replayed or changed.
+	DryRun bool `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// An idempotency key. A request with the key of the call's latest rewind does not repeat it.
+	Key           string `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RewindRequest) Reset() {
+	*x = RewindRequest{}
+	mi := &file_messages_api_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RewindRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RewindRequest) ProtoMessage() {}
+
+func (x *RewindRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RewindRequest.ProtoReflect.Descriptor instead.
+func (*RewindRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *RewindRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RewindRequest) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *RewindRequest) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+func (x *RewindRequest) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *RewindRequest) GetSkipCurrent() bool {
+	if x != nil {
+		return x.SkipCurrent
+	}
+	return false
+}
+
+func (x *RewindRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *RewindRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+type RewindResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Plan  *RewindPlan            `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
+	// The call's resulting status, without its turns. Absent for a dry run.
+	Journal       *Journal `protobuf:"bytes,2,opt,name=journal,proto3" json:"journal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RewindResponse) Reset() {
+	*x = RewindResponse{}
+	mi := &file_messages_api_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RewindResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RewindResponse) ProtoMessage() {}
+
+func (x *RewindResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RewindResponse.ProtoReflect.Descriptor instead.
+func (*RewindResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *RewindResponse) GetPlan() *RewindPlan {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
+}
+
+func (x *RewindResponse) GetJournal() *Journal {
+	if x != nil {
+		return x.Journal
+	}
+	return nil
 }
 
 // The status of a durable call, and one page of the turns in its journal. If the function has
@@ -3702,14 +3936,18 @@ type Journal struct {
 	Again string `protobuf:"bytes,18,opt,name=again,proto3" json:"again,omitempty"`
 	// The oldest answers that `unread_events` counts, up to about 1 MiB. Only the last page has them.
 	// If the call has completed, the function never read these answers.
-	Unread        []*TurnInput `protobuf:"bytes,19,rep,name=unread,proto3" json:"unread,omitempty"`
+	Unread []*TurnInput `protobuf:"bytes,19,rep,name=unread,proto3" json:"unread,omitempty"`
+	// The number of times that the call was rewound.
+	Rewinds uint32 `protobuf:"varint,470,opt,name=rewinds,proto3" json:"rewinds,omitempty"`
+	// What the latest request for a rewind did. Absent unless it has rewound the call.
+	LastRewind    *RewindPlan `protobuf:"bytes,471,opt,name=last_rewind,json=lastRewind,proto3" json:"last_rewind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3721,7 +3959,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3734,7 +3972,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -3870,6 +4108,20 @@ func (x *Journal) GetUnread() []*TurnInput {
 	return nil
 }
 
+func (x *Journal) GetRewinds() uint32 {
+	if x != nil {
+		return x.Rewinds
+	}
+	return 0
+}
+
+func (x *Journal) GetLastRewind() *RewindPlan {
+	if x != nil {
+		return x.LastRewind
+	}
+	return nil
+}
+
 type GetRecordingRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The call's ID.
@@ -3885,7 +4137,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3897,7 +4149,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3910,7 +4162,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -3979,7 +4231,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3991,7 +4243,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4004,7 +4256,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -4129,7 +4381,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4141,7 +4393,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4154,7 +4406,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -4189,7 +4441,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4201,7 +4453,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4214,7 +4466,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -4280,7 +4532,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4292,7 +4544,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4305,7 +4557,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -4350,7 +4602,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4362,7 +4614,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4375,7 +4627,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -4413,7 +4665,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4425,7 +4677,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4438,7 +4690,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -4474,7 +4726,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4486,7 +4738,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4499,7 +4751,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -4565,7 +4817,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4577,7 +4829,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4590,7 +4842,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -4738,7 +4990,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4750,7 +5002,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4763,7 +5015,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -4846,7 +5098,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4858,7 +5110,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4871,7 +5123,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -4989,7 +5241,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5001,7 +5253,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5014,7 +5266,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -5065,7 +5317,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5077,7 +5329,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5090,7 +5342,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -5128,7 +5380,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5140,7 +5392,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5153,7 +5405,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -5187,7 +5439,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5199,7 +5451,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5212,7 +5464,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -5248,7 +5500,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5260,7 +5512,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5273,7 +5525,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SendResult) GetId() string {
@@ -5329,7 +5581,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5341,7 +5593,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5354,7 +5606,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -5386,7 +5638,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5398,7 +5650,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5411,7 +5663,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *WaitItem) GetId() string {
@@ -5445,7 +5697,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5457,7 +5709,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5470,7 +5722,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -5494,7 +5746,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5506,7 +5758,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5519,7 +5771,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -5567,7 +5819,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5579,7 +5831,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5592,7 +5844,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -5665,7 +5917,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5677,7 +5929,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5690,7 +5942,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -5733,7 +5985,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5745,7 +5997,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5758,7 +6010,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -5790,7 +6042,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5802,7 +6054,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5815,7 +6067,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -5859,7 +6111,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5871,7 +6123,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5884,7 +6136,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -5944,7 +6196,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5956,7 +6208,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5969,7 +6221,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Gate) GetSocket() string {
@@ -6047,7 +6299,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6311,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6324,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -6122,7 +6374,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6134,7 +6386,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6147,7 +6399,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -6183,7 +6435,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6195,7 +6447,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6208,7 +6460,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -6256,7 +6508,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6268,7 +6520,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6281,7 +6533,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -6312,7 +6564,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6324,7 +6576,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6337,7 +6589,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -6389,7 +6641,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6401,7 +6653,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6414,7 +6666,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -6457,7 +6709,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6469,7 +6721,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6482,7 +6734,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -6530,7 +6782,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6542,7 +6794,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6555,7 +6807,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -6579,7 +6831,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6591,7 +6843,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6604,7 +6856,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -6622,6 +6874,167 @@ func (x *CancelledCall) GetState() string {
 }
 
 func (x *CancelledCall) GetError() *ErrorInfo {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+type RetryCallsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of up to 256 calls.
+	Ids           []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	Owner         string   `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryCallsRequest) Reset() {
+	*x = RetryCallsRequest{}
+	mi := &file_messages_api_proto_msgTypes[87]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryCallsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryCallsRequest) ProtoMessage() {}
+
+func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[87]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryCallsRequest.ProtoReflect.Descriptor instead.
+func (*RetryCallsRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *RetryCallsRequest) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *RetryCallsRequest) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+type RetryCallsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each ID, in request order.
+	Calls         []*RetriedCall `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryCallsResponse) Reset() {
+	*x = RetryCallsResponse{}
+	mi := &file_messages_api_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryCallsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryCallsResponse) ProtoMessage() {}
+
+func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
+func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+// The result of RetryCalls for one call.
+type RetriedCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Whether the call, or one of its steps, was waiting for a retry.
+	Retried bool `protobuf:"varint,2,opt,name=retried,proto3" json:"retried,omitempty"`
+	// Why the request failed for this call.
+	Error         *ErrorInfo `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetriedCall) Reset() {
+	*x = RetriedCall{}
+	mi := &file_messages_api_proto_msgTypes[89]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetriedCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetriedCall) ProtoMessage() {}
+
+func (x *RetriedCall) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[89]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
+func (*RetriedCall) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
+}
+
+func (x *RetriedCall) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RetriedCall) GetRetried() bool {
+	if x != nil {
+		return x.Retried
+	}
+	return false
+}
+
+func (x *RetriedCall) GetError() *ErrorInfo {
 	if x != nil {
 		return x.Error
 	}
@@ -6765,7 +7178,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6777,7 +7190,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6790,7 +7203,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CallInfo) GetId() string {
@@ -7232,7 +7645,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7244,7 +7657,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7257,7 +7670,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -7306,7 +7719,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7318,7 +7731,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7331,7 +7744,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -7369,7 +7782,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7381,7 +7794,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7394,7 +7807,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -7441,7 +7854,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7453,7 +7866,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7466,7 +7879,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -7487,7 +7900,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7499,7 +7912,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7512,7 +7925,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -7545,7 +7958,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7557,7 +7970,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7570,7 +7983,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -7611,7 +8024,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7623,7 +8036,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7636,7 +8049,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -7658,7 +8071,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7670,7 +8083,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7683,7 +8096,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -7714,7 +8127,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7726,7 +8139,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7739,7 +8152,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -7773,7 +8186,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7785,7 +8198,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7798,7 +8211,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -7825,7 +8238,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7837,7 +8250,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7850,7 +8263,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Redriven) GetId() string {
@@ -7891,7 +8304,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7903,7 +8316,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7916,7 +8329,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -7936,7 +8349,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7948,7 +8361,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7961,7 +8374,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -8026,7 +8439,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8038,7 +8451,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8051,7 +8464,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -8222,7 +8635,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8234,7 +8647,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8247,7 +8660,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Sight) GetOwner() string {
@@ -8306,7 +8719,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8318,7 +8731,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8331,7 +8744,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -8411,7 +8824,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8423,7 +8836,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8436,7 +8849,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -8541,7 +8954,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8553,7 +8966,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8566,7 +8979,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -8618,7 +9031,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8630,7 +9043,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8643,7 +9056,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -8694,7 +9107,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8706,7 +9119,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8719,7 +9132,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -8741,7 +9154,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8753,7 +9166,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8766,7 +9179,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -8792,7 +9205,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8804,7 +9217,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8817,7 +9230,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -8858,7 +9271,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8870,7 +9283,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8883,7 +9296,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -8972,7 +9385,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8984,7 +9397,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8997,7 +9410,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -9044,7 +9457,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9056,7 +9469,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9069,7 +9482,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -9142,7 +9555,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9154,7 +9567,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9167,7 +9580,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -9303,7 +9716,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9315,7 +9728,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9328,7 +9741,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -9412,7 +9825,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9424,7 +9837,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9437,7 +9850,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -9490,7 +9903,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9502,7 +9915,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9515,7 +9928,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -9567,7 +9980,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9579,7 +9992,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9592,7 +10005,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -9645,7 +10058,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9657,7 +10070,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9670,7 +10083,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -9702,7 +10115,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9714,7 +10127,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9727,7 +10140,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -9776,7 +10189,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9788,7 +10201,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9801,7 +10214,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Project) GetFile() string {
@@ -9852,7 +10265,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9864,7 +10277,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9877,7 +10290,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -9935,7 +10348,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9947,7 +10360,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9960,7 +10373,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -10006,7 +10419,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10018,7 +10431,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10031,7 +10444,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -10118,7 +10531,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10130,7 +10543,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10143,7 +10556,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -10179,7 +10592,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10191,7 +10604,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10204,7 +10617,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -10240,7 +10653,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10252,7 +10665,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10265,7 +10678,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -10315,7 +10728,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10327,7 +10740,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10340,7 +10753,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -10406,7 +10819,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10418,7 +10831,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10431,7 +10844,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -10613,7 +11026,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10625,7 +11038,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10638,7 +11051,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -10746,7 +11159,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10758,7 +11171,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10771,7 +11184,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -10839,7 +11252,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10851,7 +11264,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10864,7 +11277,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -11014,7 +11427,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11026,7 +11439,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11039,7 +11452,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -11110,7 +11523,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11122,7 +11535,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11135,7 +11548,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -11181,7 +11594,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11193,7 +11606,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11206,7 +11619,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 type NetworkInfo struct {
@@ -11251,7 +11664,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11263,7 +11676,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11276,7 +11689,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -11448,7 +11861,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11460,7 +11873,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11473,7 +11886,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -11591,7 +12004,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11603,7 +12016,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11616,7 +12029,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -11672,7 +12085,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11684,7 +12097,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11697,7 +12110,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Explanation) GetId() string {
@@ -11836,7 +12249,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11848,7 +12261,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11861,7 +12274,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -11923,7 +12336,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11935,7 +12348,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11948,7 +12361,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Notice) GetChannel() string {
@@ -12061,7 +12474,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12073,7 +12486,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12086,7 +12499,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -12113,7 +12526,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12125,7 +12538,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12138,7 +12551,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -12167,7 +12580,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12179,7 +12592,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12192,7 +12605,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -12238,7 +12651,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12250,7 +12663,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12263,7 +12676,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -12322,7 +12735,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12334,7 +12747,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12347,7 +12760,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -12390,7 +12803,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12402,7 +12815,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12415,7 +12828,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -12475,7 +12888,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12487,7 +12900,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12500,7 +12913,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -12537,7 +12950,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12549,7 +12962,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12562,7 +12975,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -12589,7 +13002,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12601,7 +13014,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12614,7 +13027,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -12641,7 +13054,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12653,7 +13066,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12666,7 +13079,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -12684,7 +13097,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12696,7 +13109,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12709,7 +13122,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 type ResumeRequest struct {
@@ -12720,7 +13133,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12732,7 +13145,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12745,7 +13158,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 type FinishUpgradeRequest struct {
@@ -12756,7 +13169,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12768,7 +13181,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12781,7 +13194,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 type LoginRequest struct {
@@ -12804,7 +13217,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12816,7 +13229,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12829,7 +13242,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -12882,7 +13295,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12894,7 +13307,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12907,7 +13320,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -12923,7 +13336,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12935,7 +13348,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12948,7 +13361,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -12978,7 +13391,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12990,7 +13403,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13003,7 +13416,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -13037,7 +13450,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13049,7 +13462,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13062,7 +13475,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Credential) GetToken() string {
@@ -13101,7 +13514,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13113,7 +13526,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13126,7 +13539,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 type Identity struct {
@@ -13153,7 +13566,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13165,7 +13578,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13178,7 +13591,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Identity) GetUser() string {
@@ -13251,7 +13664,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13263,7 +13676,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13276,7 +13689,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -13312,7 +13725,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13324,7 +13737,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13337,7 +13750,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -13384,7 +13797,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13396,7 +13809,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13409,7 +13822,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -13465,7 +13878,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13477,7 +13890,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13490,7 +13903,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -13519,7 +13932,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13531,7 +13944,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13544,7 +13957,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -13569,7 +13982,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13581,7 +13994,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13594,7 +14007,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -13619,7 +14032,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13631,7 +14044,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13644,7 +14057,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -13704,7 +14117,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13716,7 +14129,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13729,7 +14142,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -13773,7 +14186,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13785,7 +14198,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13798,7 +14211,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -13835,7 +14248,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13847,7 +14260,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13860,7 +14273,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -13916,7 +14329,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13928,7 +14341,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13941,7 +14354,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -13966,7 +14379,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13978,7 +14391,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13991,7 +14404,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 type RotateResponse struct {
@@ -14006,7 +14419,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14018,7 +14431,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14031,7 +14444,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -14058,7 +14471,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14070,7 +14483,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14083,7 +14496,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -14105,7 +14518,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14117,7 +14530,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14130,7 +14543,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -14159,7 +14572,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14171,7 +14584,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14184,7 +14597,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -14210,7 +14623,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14222,7 +14635,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14235,7 +14648,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -14257,7 +14670,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14269,7 +14682,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14282,7 +14695,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -14309,7 +14722,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14321,7 +14734,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14334,7 +14747,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -14366,7 +14779,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14378,7 +14791,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14391,7 +14804,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -14477,7 +14890,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14489,7 +14902,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14502,7 +14915,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -14630,7 +15043,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14642,7 +15055,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14655,7 +15068,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -14689,7 +15102,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14701,7 +15114,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14714,7 +15127,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -14753,7 +15166,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14765,7 +15178,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14778,7 +15191,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -14800,7 +15213,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14812,7 +15225,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14825,7 +15238,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -14885,7 +15298,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14897,7 +15310,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14910,7 +15323,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -14976,7 +15389,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14988,7 +15401,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15001,7 +15414,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -15038,7 +15451,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15050,7 +15463,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15063,7 +15476,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -15101,7 +15514,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15113,7 +15526,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15126,7 +15539,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -15177,7 +15590,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15189,7 +15602,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15202,7 +15615,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -15280,7 +15693,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15292,7 +15705,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15305,7 +15718,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -15373,7 +15786,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15385,7 +15798,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15398,7 +15811,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -15471,7 +15884,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15483,7 +15896,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15496,7 +15909,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -15532,7 +15945,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15544,7 +15957,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15557,7 +15970,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -15588,7 +16001,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15600,7 +16013,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15613,7 +16026,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -15645,7 +16058,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15657,7 +16070,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15670,7 +16083,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 type DescribeResponse struct {
@@ -15682,7 +16095,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15694,7 +16107,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15707,7 +16120,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -15729,7 +16142,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15741,7 +16154,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15754,7 +16167,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *TableInfo) GetName() string {
@@ -15793,7 +16206,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15805,7 +16218,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15818,7 +16231,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -15859,7 +16272,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15871,7 +16284,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15884,7 +16297,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -15907,7 +16320,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15919,7 +16332,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15932,7 +16345,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -15970,7 +16383,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15982,7 +16395,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15995,7 +16408,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -16041,7 +16454,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16053,7 +16466,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16066,7 +16479,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -16133,7 +16546,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16145,7 +16558,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16158,7 +16571,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 type ListFlowsResponse struct {
@@ -16172,7 +16585,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16184,7 +16597,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16197,7 +16610,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -16232,7 +16645,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16244,7 +16657,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16257,7 +16670,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -16308,7 +16721,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16320,7 +16733,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16333,7 +16746,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -16360,7 +16773,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16372,7 +16785,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16385,7 +16798,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -16405,7 +16818,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16417,7 +16830,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16430,7 +16843,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -16453,7 +16866,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16465,7 +16878,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16478,7 +16891,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Commit) GetHash() string {
@@ -16526,7 +16939,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16538,7 +16951,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16551,7 +16964,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -16592,7 +17005,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16604,7 +17017,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16617,7 +17030,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -16643,7 +17056,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16655,7 +17068,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16668,7 +17081,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -16709,7 +17122,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16721,7 +17134,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16734,7 +17147,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -16752,7 +17165,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16764,7 +17177,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16777,7 +17190,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 type ListRepositoriesResponse struct {
@@ -16790,7 +17203,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16802,7 +17215,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16815,7 +17228,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -16835,7 +17248,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16847,7 +17260,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16860,7 +17273,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -16878,7 +17291,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16890,7 +17303,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16903,7 +17316,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 type ListVersionsRequest struct {
@@ -16917,7 +17330,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16929,7 +17342,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16942,7 +17355,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -16969,7 +17382,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16981,7 +17394,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16994,7 +17407,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -17015,7 +17428,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17027,7 +17440,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17040,7 +17453,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -17071,7 +17484,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17083,7 +17496,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17096,7 +17509,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -17130,7 +17543,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17142,7 +17555,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17155,7 +17568,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -17175,7 +17588,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17187,7 +17600,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17200,7 +17613,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -17227,7 +17640,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17239,7 +17652,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17252,7 +17665,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -17293,7 +17706,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17305,7 +17718,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17318,7 +17731,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -17412,7 +17825,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17424,7 +17837,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17437,7 +17850,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *BlobShare) GetName() string {
@@ -17656,11 +18069,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x03max\x18\x06 \x01(\x03R\x03max\"@\n" +
 	"\x10GetHealthRequest\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x12\n" +
-	"\x04rows\x18\x02 \x01(\x05R\x04rows\"s\n" +
+	"\x04rows\x18\x02 \x01(\x05R\x04rows\"\xce\x01\n" +
 	"\fHealthReport\x12/\n" +
 	"\asockets\x18\x01 \x03(\v2\x15.flow.v1.SocketHealthR\asockets\x12\x18\n" +
 	"\afailing\x18\x02 \x01(\x05R\afailing\x12\x18\n" +
-	"\abacklog\x18\x03 \x01(\x05R\abacklog\"\xdd\x01\n" +
+	"\abacklog\x18\x03 \x01(\x05R\abacklog\x122\n" +
+	"\bwarnings\x18\x04 \x03(\v2\x16.flow.v1.SocketWarningR\bwarnings\x12%\n" +
+	"\x0etotal_warnings\x18\x05 \x01(\x05R\rtotalWarnings\"\xdd\x01\n" +
 	"\fSocketHealth\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -17670,7 +18085,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06queued\x18\x06 \x01(\x03R\x06queued\x12\x18\n" +
 	"\arunning\x18\a \x01(\x03R\arunning\x12\x1f\n" +
 	"\voldest_wait\x18\b \x01(\x03R\n" +
-	"oldestWait\"\x80\x01\n" +
+	"oldestWait\"S\n" +
+	"\rSocketWarning\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x80\x01\n" +
 	"\x14ListMailboxesRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x15\n" +
 	"\x03key\x18\x02 \x01(\tH\x00R\x03key\x88\x01\x01\x12\x12\n" +
@@ -17779,7 +18198,18 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0eUpgradeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x18\n" +
-	"\atimeout\x18\x03 \x01(\x03R\atimeout\"\xdd\x04\n" +
+	"\atimeout\x18\x03 \x01(\x03R\atimeout\"\xb1\x01\n" +
+	"\rRewindRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x18\n" +
+	"\atimeout\x18\x03 \x01(\x03R\atimeout\x12\x12\n" +
+	"\x04from\x18\x04 \x01(\tR\x04from\x12!\n" +
+	"\fskip_current\x18\x05 \x01(\bR\vskipCurrent\x12\x17\n" +
+	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x12\x10\n" +
+	"\x03key\x18\a \x01(\tR\x03key\"e\n" +
+	"\x0eRewindResponse\x12'\n" +
+	"\x04plan\x18\x01 \x01(\v2\x13.flow.v1.RewindPlanR\x04plan\x12*\n" +
+	"\ajournal\x18\x02 \x01(\v2\x10.flow.v1.JournalR\ajournal\"\xaf\x05\n" +
 	"\aJournal\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12#\n" +
 	"\x05turns\x18\x02 \x03(\v2\r.flow.v1.TurnR\x05turns\x12\x1b\n" +
@@ -17803,7 +18233,10 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rupgrade_error\x18\x10 \x01(\tR\fupgradeError\x12\x19\n" +
 	"\brerun_of\x18\x11 \x01(\tR\arerunOf\x12\x14\n" +
 	"\x05again\x18\x12 \x01(\tR\x05again\x12*\n" +
-	"\x06unread\x18\x13 \x03(\v2\x12.flow.v1.TurnInputR\x06unread\"g\n" +
+	"\x06unread\x18\x13 \x03(\v2\x12.flow.v1.TurnInputR\x06unread\x12\x19\n" +
+	"\arewinds\x18\xd6\x03 \x01(\rR\arewinds\x125\n" +
+	"\vlast_rewind\x18\xd7\x03 \x01(\v2\x13.flow.v1.RewindPlanR\n" +
+	"lastRewind\"g\n" +
 	"\x13GetRecordingRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\x12#\n" +
@@ -18023,6 +18456,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\rCancelledCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12(\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\";\n" +
+	"\x11RetryCallsRequest\x12\x10\n" +
+	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x14\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\"@\n" +
+	"\x12RetryCallsResponse\x12*\n" +
+	"\x05calls\x18\x01 \x03(\v2\x14.flow.v1.RetriedCallR\x05calls\"a\n" +
+	"\vRetriedCall\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
+	"\aretried\x18\x02 \x01(\bR\aretried\x12(\n" +
 	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xb9\r\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -18884,7 +19326,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05blobs\x18\x02 \x01(\x03R\x05blobs\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12\x16\n" +
-	"\x06needed\x18\x04 \x01(\x03R\x06needed2\xfe\f\n" +
+	"\x06needed\x18\x04 \x01(\x03R\x06needed2\xc5\r\n" +
 	"\x05Tasks\x12-\n" +
 	"\x03Run\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x126\n" +
 	"\x06Submit\x12\x13.flow.v1.RunRequest\x1a\x17.flow.v1.SubmitResponse\x12H\n" +
@@ -18901,7 +19343,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aResolve\x12\x17.flow.v1.ResolveRequest\x1a\x18.flow.v1.ResolveResponse\x12;\n" +
 	"\n" +
 	"CancelCall\x12\x1a.flow.v1.CancelCallRequest\x1a\x11.flow.v1.CallInfo\x12H\n" +
-	"\vCancelCalls\x12\x1b.flow.v1.CancelCallsRequest\x1a\x1c.flow.v1.CancelCallsResponse\x12?\n" +
+	"\vCancelCalls\x12\x1b.flow.v1.CancelCallsRequest\x1a\x1c.flow.v1.CancelCallsResponse\x12E\n" +
+	"\n" +
+	"RetryCalls\x12\x1a.flow.v1.RetryCallsRequest\x1a\x1b.flow.v1.RetryCallsResponse\x12?\n" +
 	"\bListDead\x12\x18.flow.v1.ListDeadRequest\x1a\x19.flow.v1.ListDeadResponse\x12D\n" +
 	"\rSummarizeDead\x12\x1d.flow.v1.SummarizeDeadRequest\x1a\x14.flow.v1.DeadSummary\x125\n" +
 	"\aGetDead\x12\x17.flow.v1.GetDeadRequest\x1a\x11.flow.v1.DeadInfo\x127\n" +
@@ -18989,10 +19433,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aReadMap\x12\x17.flow.v1.ReadMapRequest\x1a\x10.flow.v1.MapPage\x12@\n" +
 	"\x05Watch\x12\x1a.flow.v1.WatchActorRequest\x1a\x1b.flow.v1.WatchActorResponse\x123\n" +
 	"\x03Set\x12\x18.flow.v1.SetActorRequest\x1a\x12.flow.v1.ActorInfo\x129\n" +
-	"\x06Delete\x12\x1b.flow.v1.DeleteActorRequest\x1a\x12.flow.v1.ActorInfo2u\n" +
+	"\x06Delete\x12\x1b.flow.v1.DeleteActorRequest\x1a\x12.flow.v1.ActorInfo2\xb0\x01\n" +
 	"\bJournals\x123\n" +
 	"\x03Get\x12\x1a.flow.v1.GetJournalRequest\x1a\x10.flow.v1.Journal\x124\n" +
-	"\aUpgrade\x12\x17.flow.v1.UpgradeRequest\x1a\x10.flow.v1.Journal2\x97\x01\n" +
+	"\aUpgrade\x12\x17.flow.v1.UpgradeRequest\x1a\x10.flow.v1.Journal\x129\n" +
+	"\x06Rewind\x12\x16.flow.v1.RewindRequest\x1a\x17.flow.v1.RewindResponse2\x97\x01\n" +
 	"\n" +
 	"Recordings\x127\n" +
 	"\x03Get\x12\x1c.flow.v1.GetRecordingRequest\x1a\x12.flow.v1.Recording\x12P\n" +
@@ -19025,7 +19470,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 	return file_messages_api_proto_rawDescData
 }
 
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 237)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 243)
 var file_messages_api_proto_goTypes = []any{
 	(*GetEditionRequest)(nil),           // 0: flow.v1.GetEditionRequest
 	(*GetEditionResponse)(nil),          // 1: flow.v1.GetEditionResponse
@@ -19058,622 +19503,639 @@ var file_messages_api_proto_goTypes = []any{
 	(*GetHealthRequest)(nil),            // 28: flow.v1.GetHealthRequest
 	(*HealthReport)(nil),                // 29: flow.v1.HealthReport
 	(*SocketHealth)(nil),                // 30: flow.v1.SocketHealth
-	(*ListMailboxesRequest)(nil),        // 31: flow.v1.ListMailboxesRequest
-	(*ListMailboxesResponse)(nil),       // 32: flow.v1.ListMailboxesResponse
-	(*Mailbox)(nil),                     // 33: flow.v1.Mailbox
-	(*UpdateMailboxRequest)(nil),        // 34: flow.v1.UpdateMailboxRequest
-	(*ListActorsRequest)(nil),           // 35: flow.v1.ListActorsRequest
-	(*ListActorsResponse)(nil),          // 36: flow.v1.ListActorsResponse
-	(*GetActorRequest)(nil),             // 37: flow.v1.GetActorRequest
-	(*ReadMapRequest)(nil),              // 38: flow.v1.ReadMapRequest
-	(*WatchActorRequest)(nil),           // 39: flow.v1.WatchActorRequest
-	(*WatchActorResponse)(nil),          // 40: flow.v1.WatchActorResponse
-	(*Notification)(nil),                // 41: flow.v1.Notification
-	(*SetActorRequest)(nil),             // 42: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),          // 43: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                   // 44: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),                // 45: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),           // 46: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),              // 47: flow.v1.UpgradeRequest
-	(*Journal)(nil),                     // 48: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 49: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 50: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 51: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 52: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 53: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 54: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 55: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 56: flow.v1.Position
-	(*RunRequest)(nil),                  // 57: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 58: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 59: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 60: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 61: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 62: flow.v1.SendItem
-	(*SendResponse)(nil),                // 63: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 64: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 65: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 66: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 67: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 68: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 69: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 70: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 71: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 72: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 73: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 74: flow.v1.Gate
-	(*GateInput)(nil),                   // 75: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 76: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 77: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 78: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 79: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 80: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 81: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 82: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 83: flow.v1.CancelledCall
-	(*CallInfo)(nil),                    // 84: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 85: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 86: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 87: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 88: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 89: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 90: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 91: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 92: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 93: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 94: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 95: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 96: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 97: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 98: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 99: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 100: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 101: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 102: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 103: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 104: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 105: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 106: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 107: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 108: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 109: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 110: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 111: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 112: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 113: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 114: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 115: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 116: flow.v1.InspectResponse
-	(*Project)(nil),                     // 117: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 118: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 119: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 120: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 121: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 122: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 123: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 124: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 125: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 126: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 127: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 128: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 129: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 130: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 131: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 132: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),                   // 133: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 134: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 135: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 136: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 137: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 138: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 139: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 140: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 141: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 142: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 143: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 144: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 145: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 146: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 147: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 148: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 149: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 150: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 151: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 152: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 153: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 154: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 155: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 156: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 157: flow.v1.Identity
-	(*CanRequest)(nil),                  // 158: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 159: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 160: flow.v1.AddTokenRequest
-	(*RevokeTokensRequest)(nil),         // 161: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 162: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 163: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 164: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 165: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 166: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 167: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 168: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 169: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 170: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 171: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 172: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 173: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 174: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 175: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 176: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 177: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 178: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 179: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 180: flow.v1.History
-	(*GetRatesRequest)(nil),             // 181: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 182: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 183: flow.v1.Minute
-	(*ExportRequest)(nil),               // 184: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 185: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 186: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 187: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 188: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 189: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 190: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 191: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 192: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 193: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 194: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 195: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 196: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 197: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 198: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 199: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 200: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 201: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 202: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 203: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 204: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 205: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 206: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 207: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 208: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 209: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 210: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 211: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 212: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 213: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 214: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 215: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 216: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 217: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 218: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 219: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 220: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 221: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 222: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 223: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 224: flow.v1.BlobShare
-	nil,                                 // 225: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 226: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 227: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 228: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 229: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 230: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 231: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 232: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 233: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 234: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 235: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 236: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 237: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 238: flow.v1.MapInfo
-	(*Turn)(nil),                        // 239: flow.v1.Turn
-	(*TurnInput)(nil),                   // 240: flow.v1.TurnInput
-	(*Code)(nil),                        // 241: flow.v1.Code
-	(FunctionKind)(0),                   // 242: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 243: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 244: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 245: flow.v1.Arrival
-	(*Failure)(nil),                     // 246: flow.v1.Failure
-	(*Event)(nil),                       // 247: flow.v1.Event
-	(*Arguments)(nil),                   // 248: flow.v1.Arguments
-	(*Awaited)(nil),                     // 249: flow.v1.Awaited
-	(*Progress)(nil),                    // 250: flow.v1.Progress
-	(*Object)(nil),                      // 251: flow.v1.Object
-	(Kind)(0),                           // 252: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 253: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 254: flow.v1.Processor
-	(*Function)(nil),                    // 255: flow.v1.Function
-	(*Point)(nil),                       // 256: flow.v1.Point
-	(*BackupStatus)(nil),                // 257: flow.v1.BackupStatus
-	(*SinkProgress)(nil),                // 258: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 259: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 260: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 261: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 262: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 263: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 264: flow.v1.MapPage
+	(*SocketWarning)(nil),               // 31: flow.v1.SocketWarning
+	(*ListMailboxesRequest)(nil),        // 32: flow.v1.ListMailboxesRequest
+	(*ListMailboxesResponse)(nil),       // 33: flow.v1.ListMailboxesResponse
+	(*Mailbox)(nil),                     // 34: flow.v1.Mailbox
+	(*UpdateMailboxRequest)(nil),        // 35: flow.v1.UpdateMailboxRequest
+	(*ListActorsRequest)(nil),           // 36: flow.v1.ListActorsRequest
+	(*ListActorsResponse)(nil),          // 37: flow.v1.ListActorsResponse
+	(*GetActorRequest)(nil),             // 38: flow.v1.GetActorRequest
+	(*ReadMapRequest)(nil),              // 39: flow.v1.ReadMapRequest
+	(*WatchActorRequest)(nil),           // 40: flow.v1.WatchActorRequest
+	(*WatchActorResponse)(nil),          // 41: flow.v1.WatchActorResponse
+	(*Notification)(nil),                // 42: flow.v1.Notification
+	(*SetActorRequest)(nil),             // 43: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),          // 44: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 45: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 46: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 47: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 48: flow.v1.UpgradeRequest
+	(*RewindRequest)(nil),               // 49: flow.v1.RewindRequest
+	(*RewindResponse)(nil),              // 50: flow.v1.RewindResponse
+	(*Journal)(nil),                     // 51: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 52: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 53: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 54: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 55: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 56: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 57: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 58: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 59: flow.v1.Position
+	(*RunRequest)(nil),                  // 60: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 61: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 62: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 63: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 64: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 65: flow.v1.SendItem
+	(*SendResponse)(nil),                // 66: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 67: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 68: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 69: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 70: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 71: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 72: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 73: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 74: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 75: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 76: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 77: flow.v1.Gate
+	(*GateInput)(nil),                   // 78: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 79: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 80: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 81: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 82: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 83: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 84: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 85: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 86: flow.v1.CancelledCall
+	(*RetryCallsRequest)(nil),           // 87: flow.v1.RetryCallsRequest
+	(*RetryCallsResponse)(nil),          // 88: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 89: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 90: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 91: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 92: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 93: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 94: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 95: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 96: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 97: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 98: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 99: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 100: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 101: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 102: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 103: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 104: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 105: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 106: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 107: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 108: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 109: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 110: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 111: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 112: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 113: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 114: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 115: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 116: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 117: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 118: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 119: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 120: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 121: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 122: flow.v1.InspectResponse
+	(*Project)(nil),                     // 123: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 124: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 125: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 126: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 127: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 128: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 129: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 130: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 131: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 132: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 133: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 134: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 135: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 136: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 137: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 138: flow.v1.NetworkInfo
+	(*GroupInfo)(nil),                   // 139: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 140: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 141: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 142: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 143: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 144: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 145: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 146: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 147: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 148: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 149: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 150: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 151: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 152: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 153: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 154: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 155: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 156: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 157: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 158: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 159: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 160: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 161: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 162: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 163: flow.v1.Identity
+	(*CanRequest)(nil),                  // 164: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 165: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 166: flow.v1.AddTokenRequest
+	(*RevokeTokensRequest)(nil),         // 167: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 168: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 169: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 170: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 171: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 172: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 173: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 174: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 175: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 176: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 177: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 178: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 179: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 180: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 181: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 182: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 183: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 184: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 185: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 186: flow.v1.History
+	(*GetRatesRequest)(nil),             // 187: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 188: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 189: flow.v1.Minute
+	(*ExportRequest)(nil),               // 190: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 191: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 192: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 193: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 194: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 195: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 196: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 197: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 198: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 199: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 200: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 201: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 202: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 203: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 204: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 205: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 206: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 207: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 208: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 209: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 210: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 211: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 212: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 213: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 214: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 215: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 216: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 217: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 218: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 219: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 220: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 221: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 222: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 223: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 224: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 225: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 226: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 227: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 228: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 229: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 230: flow.v1.BlobShare
+	nil,                                 // 231: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 232: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 233: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 234: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 235: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 236: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 237: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 238: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 239: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 240: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 241: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 242: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 243: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 244: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 245: flow.v1.RewindPlan
+	(*Turn)(nil),                        // 246: flow.v1.Turn
+	(*TurnInput)(nil),                   // 247: flow.v1.TurnInput
+	(*Code)(nil),                        // 248: flow.v1.Code
+	(FunctionKind)(0),                   // 249: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 250: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 251: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 252: flow.v1.Arrival
+	(*Failure)(nil),                     // 253: flow.v1.Failure
+	(*Event)(nil),                       // 254: flow.v1.Event
+	(*Arguments)(nil),                   // 255: flow.v1.Arguments
+	(*Awaited)(nil),                     // 256: flow.v1.Awaited
+	(*Progress)(nil),                    // 257: flow.v1.Progress
+	(*Object)(nil),                      // 258: flow.v1.Object
+	(Kind)(0),                           // 259: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 260: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 261: flow.v1.Processor
+	(*Function)(nil),                    // 262: flow.v1.Function
+	(*Point)(nil),                       // 263: flow.v1.Point
+	(*BackupStatus)(nil),                // 264: flow.v1.BackupStatus
+	(*SinkProgress)(nil),                // 265: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 266: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 267: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 268: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 269: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 270: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 271: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	225, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	226, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	227, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	84,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	231, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	232, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	233, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	90,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	8,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	8,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	228, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	234, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	13,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	56,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	59,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	21,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	22,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	229, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	230, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	231, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	235, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	236, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	237, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	25,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	26,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	26,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
 	27,  // 17: flow.v1.MetricPoint.duration:type_name -> flow.v1.Latency
 	27,  // 18: flow.v1.MetricPoint.queue_time:type_name -> flow.v1.Latency
 	30,  // 19: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
-	33,  // 20: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	44,  // 21: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	237, // 22: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	41,  // 23: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	33,  // 24: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	45,  // 25: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	238, // 26: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	84,  // 27: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	239, // 28: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	240, // 29: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	240, // 30: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	84,  // 31: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	241, // 32: flow.v1.Recording.code:type_name -> flow.v1.Code
-	239, // 33: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	239, // 34: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	241, // 35: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	53,  // 36: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	242, // 37: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	232, // 38: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	243, // 39: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	56,  // 40: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	243, // 41: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	56,  // 42: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	62,  // 43: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	57,  // 44: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	59,  // 45: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	64,  // 46: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	244, // 47: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	56,  // 48: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	66,  // 49: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	68,  // 50: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	84,  // 51: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	244, // 52: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	71,  // 53: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	56,  // 54: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	57,  // 55: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	72,  // 56: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	84,  // 57: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	244, // 58: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	73,  // 59: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	75,  // 60: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	245, // 61: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	84,  // 62: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	56,  // 63: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	83,  // 64: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	244, // 65: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	246, // 66: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	247, // 67: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	248, // 68: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	56,  // 69: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	249, // 70: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	250, // 71: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	242, // 72: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	243, // 73: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	87,  // 74: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	84,  // 75: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	233, // 76: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	92,  // 77: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	244, // 78: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	95,  // 79: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	244, // 80: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	56,  // 81: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	99,  // 82: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	84,  // 83: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	56,  // 84: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	102, // 85: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	57,  // 86: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	84,  // 87: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	84,  // 88: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	251, // 89: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	252, // 90: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	251, // 91: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	252, // 92: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	252, // 93: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	56,  // 94: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	251, // 95: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	56,  // 96: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	251, // 97: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	251, // 98: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	74,  // 99: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	253, // 100: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	111, // 101: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	252, // 102: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	56,  // 103: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	251, // 104: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	56,  // 105: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	254, // 106: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	255, // 107: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	117, // 108: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	125, // 109: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	234, // 110: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	128, // 111: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	130, // 112: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	129, // 113: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	135, // 114: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	75,  // 115: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	256, // 116: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	251, // 117: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	133, // 118: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	257, // 119: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	258, // 120: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	84,  // 121: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	140, // 122: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	141, // 123: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	144, // 124: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	144, // 125: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	84,  // 126: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	141, // 127: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	56,  // 128: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	165, // 129: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	166, // 130: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	166, // 131: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	252, // 132: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	259, // 133: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	177, // 134: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	178, // 135: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	235, // 136: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	183, // 137: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	197, // 138: flow.v1.History.rates:type_name -> flow.v1.Rates
-	186, // 139: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	56,  // 140: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	252, // 141: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	186, // 142: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	189, // 143: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	56,  // 144: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	252, // 145: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	190, // 146: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	195, // 147: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	196, // 148: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	236, // 149: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	200, // 150: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	203, // 151: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	260, // 152: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	207, // 153: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	261, // 154: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	262, // 155: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	263, // 156: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	219, // 157: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	221, // 158: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	256, // 159: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	224, // 160: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	224, // 161: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	224, // 162: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	57,  // 163: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	57,  // 164: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	59,  // 165: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	61,  // 166: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	65,  // 167: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	69,  // 168: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	72,  // 169: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	76,  // 170: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	77,  // 171: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	79,  // 172: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	98,  // 173: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	101, // 174: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	104, // 175: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	80,  // 176: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	81,  // 177: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	85,  // 178: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	198, // 179: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	88,  // 180: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	89,  // 181: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	90,  // 182: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	93,  // 183: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	96,  // 184: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	134, // 185: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	136, // 186: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	138, // 187: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	142, // 188: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	0,   // 189: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	106, // 190: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	107, // 191: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	108, // 192: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	109, // 193: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	112, // 194: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	109, // 195: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	114, // 196: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	115, // 197: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	118, // 198: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	120, // 199: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	121, // 200: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	122, // 201: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	123, // 202: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	126, // 203: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	131, // 204: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	175, // 205: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	179, // 206: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	181, // 207: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	201, // 208: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	204, // 209: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	205, // 210: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	216, // 211: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	208, // 212: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	210, // 213: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	212, // 214: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	214, // 215: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	218, // 216: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	222, // 217: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	145, // 218: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	147, // 219: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	148, // 220: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	149, // 221: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	150, // 222: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	151, // 223: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	152, // 224: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	154, // 225: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	156, // 226: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	158, // 227: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	160, // 228: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	161, // 229: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	171, // 230: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	173, // 231: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	167, // 232: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	169, // 233: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	163, // 234: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	14,  // 235: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	15,  // 236: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	15,  // 237: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	16,  // 238: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	16,  // 239: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	17,  // 240: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	9,   // 241: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	6,   // 242: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	57,  // 243: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	11,  // 244: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	2,   // 245: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	4,   // 246: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	31,  // 247: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	34,  // 248: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	35,  // 249: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	37,  // 250: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	38,  // 251: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	39,  // 252: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	42,  // 253: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	43,  // 254: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	46,  // 255: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	47,  // 256: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	49,  // 257: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	51,  // 258: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	54,  // 259: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	23,  // 260: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	23,  // 261: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	28,  // 262: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	19,  // 263: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	191, // 264: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	193, // 265: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	184, // 266: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	187, // 267: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	187, // 268: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	84,  // 269: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	58,  // 270: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	60,  // 271: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	63,  // 272: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	67,  // 273: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	70,  // 274: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	73,  // 275: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	84,  // 276: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	78,  // 277: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	84,  // 278: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	100, // 279: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	103, // 280: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	105, // 281: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	84,  // 282: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	82,  // 283: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	86,  // 284: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	199, // 285: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	87,  // 286: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	87,  // 287: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	91,  // 288: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	94,  // 289: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	97,  // 290: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	135, // 291: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	137, // 292: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	139, // 293: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	143, // 294: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	1,   // 295: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	110, // 296: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	110, // 297: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	110, // 298: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	110, // 299: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	113, // 300: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	110, // 301: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	110, // 302: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	116, // 303: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	119, // 304: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	125, // 305: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	125, // 306: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	125, // 307: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	124, // 308: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	127, // 309: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	132, // 310: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	176, // 311: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	180, // 312: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	182, // 313: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	202, // 314: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	110, // 315: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	206, // 316: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	217, // 317: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	209, // 318: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	211, // 319: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	213, // 320: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	215, // 321: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	125, // 322: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	223, // 323: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	146, // 324: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	110, // 325: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	110, // 326: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	110, // 327: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	110, // 328: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	155, // 329: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	153, // 330: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	155, // 331: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	157, // 332: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	159, // 333: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	155, // 334: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	162, // 335: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	172, // 336: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	174, // 337: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	168, // 338: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	170, // 339: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	164, // 340: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	58,  // 341: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	84,  // 342: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	84,  // 343: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	84,  // 344: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	58,  // 345: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	18,  // 346: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	10,  // 347: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	7,   // 348: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	7,   // 349: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	12,  // 350: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	3,   // 351: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	5,   // 352: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	32,  // 353: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	33,  // 354: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	36,  // 355: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	44,  // 356: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	264, // 357: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	40,  // 358: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	44,  // 359: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	44,  // 360: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	48,  // 361: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	48,  // 362: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	50,  // 363: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	52,  // 364: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	55,  // 365: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	24,  // 366: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	24,  // 367: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	29,  // 368: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	20,  // 369: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	192, // 370: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	194, // 371: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	185, // 372: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	188, // 373: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	188, // 374: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	269, // [269:375] is the sub-list for method output_type
-	163, // [163:269] is the sub-list for method input_type
-	163, // [163:163] is the sub-list for extension type_name
-	163, // [163:163] is the sub-list for extension extendee
-	0,   // [0:163] is the sub-list for field type_name
+	31,  // 20: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
+	34,  // 21: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
+	45,  // 22: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	243, // 23: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	42,  // 24: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	34,  // 25: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	46,  // 26: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	244, // 27: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	245, // 28: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	51,  // 29: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	90,  // 30: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	246, // 31: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	247, // 32: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	247, // 33: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	245, // 34: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	90,  // 35: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	248, // 36: flow.v1.Recording.code:type_name -> flow.v1.Code
+	246, // 37: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	246, // 38: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	248, // 39: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	56,  // 40: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	249, // 41: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	238, // 42: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	250, // 43: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	59,  // 44: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	250, // 45: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	59,  // 46: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	65,  // 47: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	60,  // 48: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	62,  // 49: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	67,  // 50: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	251, // 51: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	59,  // 52: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	69,  // 53: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	71,  // 54: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	90,  // 55: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	251, // 56: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	74,  // 57: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	59,  // 58: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	60,  // 59: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	75,  // 60: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	90,  // 61: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	251, // 62: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	76,  // 63: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	78,  // 64: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	252, // 65: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	90,  // 66: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	59,  // 67: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	86,  // 68: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	251, // 69: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	89,  // 70: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	251, // 71: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	253, // 72: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	254, // 73: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	255, // 74: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	59,  // 75: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	256, // 76: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	257, // 77: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	249, // 78: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	250, // 79: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	93,  // 80: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	90,  // 81: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	239, // 82: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	98,  // 83: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	251, // 84: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	101, // 85: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	251, // 86: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	59,  // 87: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	105, // 88: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	90,  // 89: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	59,  // 90: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	108, // 91: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	60,  // 92: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	90,  // 93: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	90,  // 94: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	258, // 95: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	259, // 96: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	258, // 97: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	259, // 98: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	259, // 99: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	59,  // 100: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	258, // 101: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	59,  // 102: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	258, // 103: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	258, // 104: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	77,  // 105: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	260, // 106: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	117, // 107: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	259, // 108: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	59,  // 109: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	258, // 110: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	59,  // 111: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	261, // 112: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	262, // 113: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	123, // 114: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	131, // 115: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	240, // 116: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	134, // 117: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	136, // 118: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	135, // 119: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	141, // 120: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	78,  // 121: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	263, // 122: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	258, // 123: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	139, // 124: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	264, // 125: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	265, // 126: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	90,  // 127: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	146, // 128: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	147, // 129: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	150, // 130: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	150, // 131: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	90,  // 132: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	147, // 133: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	59,  // 134: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	171, // 135: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	172, // 136: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	172, // 137: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	259, // 138: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	266, // 139: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	183, // 140: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	184, // 141: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	241, // 142: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	189, // 143: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	203, // 144: flow.v1.History.rates:type_name -> flow.v1.Rates
+	192, // 145: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	59,  // 146: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	259, // 147: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	192, // 148: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	195, // 149: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	59,  // 150: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	259, // 151: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	196, // 152: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	201, // 153: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	202, // 154: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	242, // 155: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	206, // 156: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	209, // 157: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	267, // 158: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	213, // 159: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	268, // 160: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	269, // 161: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	270, // 162: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	225, // 163: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	227, // 164: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	263, // 165: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	230, // 166: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	230, // 167: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	230, // 168: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	60,  // 169: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	60,  // 170: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	62,  // 171: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	64,  // 172: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	68,  // 173: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	72,  // 174: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	75,  // 175: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	79,  // 176: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	80,  // 177: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	82,  // 178: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	104, // 179: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	107, // 180: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	110, // 181: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	83,  // 182: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	84,  // 183: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	87,  // 184: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	91,  // 185: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	204, // 186: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	94,  // 187: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	95,  // 188: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	96,  // 189: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	99,  // 190: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	102, // 191: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	140, // 192: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	142, // 193: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	144, // 194: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	148, // 195: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 196: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	112, // 197: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	113, // 198: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	114, // 199: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	115, // 200: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	118, // 201: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	115, // 202: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	120, // 203: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	121, // 204: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	124, // 205: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	126, // 206: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	127, // 207: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	128, // 208: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	129, // 209: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	132, // 210: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	137, // 211: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	181, // 212: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	185, // 213: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	187, // 214: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	207, // 215: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	210, // 216: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	211, // 217: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	222, // 218: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	214, // 219: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	216, // 220: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	218, // 221: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	220, // 222: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	224, // 223: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	228, // 224: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	151, // 225: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	153, // 226: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	154, // 227: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	155, // 228: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	156, // 229: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	157, // 230: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	158, // 231: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	160, // 232: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	162, // 233: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	164, // 234: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	166, // 235: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	167, // 236: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	177, // 237: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	179, // 238: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	173, // 239: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	175, // 240: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	169, // 241: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 242: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 243: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 244: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 245: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	16,  // 246: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	17,  // 247: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	9,   // 248: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 249: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	60,  // 250: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 251: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 252: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 253: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	32,  // 254: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	35,  // 255: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	36,  // 256: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	38,  // 257: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	39,  // 258: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	40,  // 259: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	43,  // 260: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	44,  // 261: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	47,  // 262: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	48,  // 263: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	49,  // 264: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	52,  // 265: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	54,  // 266: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	57,  // 267: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	23,  // 268: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	23,  // 269: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	28,  // 270: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	19,  // 271: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	197, // 272: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	199, // 273: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	190, // 274: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	193, // 275: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	193, // 276: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	90,  // 277: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	61,  // 278: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	63,  // 279: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	66,  // 280: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	70,  // 281: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	73,  // 282: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	76,  // 283: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	90,  // 284: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	81,  // 285: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	90,  // 286: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	106, // 287: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	109, // 288: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	111, // 289: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	90,  // 290: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	85,  // 291: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	88,  // 292: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	92,  // 293: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	205, // 294: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	93,  // 295: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	93,  // 296: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	97,  // 297: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	100, // 298: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	103, // 299: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	141, // 300: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	143, // 301: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	145, // 302: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	149, // 303: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 304: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	116, // 305: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	116, // 306: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	116, // 307: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	116, // 308: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	119, // 309: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	116, // 310: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	116, // 311: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	122, // 312: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	125, // 313: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	131, // 314: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	131, // 315: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	131, // 316: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	130, // 317: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	133, // 318: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	138, // 319: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	182, // 320: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	186, // 321: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	188, // 322: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	208, // 323: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	116, // 324: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	212, // 325: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	223, // 326: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	215, // 327: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	217, // 328: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	219, // 329: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	221, // 330: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	131, // 331: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	229, // 332: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	152, // 333: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	116, // 334: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	116, // 335: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	116, // 336: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	116, // 337: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	161, // 338: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	159, // 339: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	161, // 340: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	163, // 341: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	165, // 342: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	161, // 343: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	168, // 344: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	178, // 345: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	180, // 346: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	174, // 347: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	176, // 348: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	170, // 349: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	61,  // 350: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	90,  // 351: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	90,  // 352: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	90,  // 353: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	61,  // 354: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	18,  // 355: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	10,  // 356: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 357: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 358: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 359: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 360: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 361: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	33,  // 362: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	34,  // 363: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	37,  // 364: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	45,  // 365: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	271, // 366: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	41,  // 367: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	45,  // 368: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	45,  // 369: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	51,  // 370: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	51,  // 371: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	50,  // 372: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	53,  // 373: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	55,  // 374: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	58,  // 375: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	24,  // 376: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	24,  // 377: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	29,  // 378: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	20,  // 379: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	198, // 380: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	200, // 381: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	191, // 382: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	194, // 383: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	194, // 384: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	277, // [277:385] is the sub-list for method output_type
+	169, // [169:277] is the sub-list for method input_type
+	169, // [169:169] is the sub-list for extension type_name
+	169, // [169:169] is the sub-list for extension extendee
+	0,   // [0:169] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -19686,24 +20148,24 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[14].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[16].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[17].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[31].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[34].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[42].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[32].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[35].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[43].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[57].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[69].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[84].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[107].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[120].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[128].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[182].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[44].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[60].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[72].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[90].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[113].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[126].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[134].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[188].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   237,
+			NumMessages:   243,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

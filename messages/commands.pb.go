@@ -3321,8 +3321,9 @@ func (x *Copy) GetName() string {
 // by itself.
 type RedriveDead struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`     // at most 256
-	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"` // of the new calls; empty: as before
+	Ids           [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`             // at most 256
+	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`         // of the new calls; empty: as before
+	Successor     string                 `protobuf:"bytes,3,opt,name=successor,proto3" json:"successor,omitempty"` // as in RerunCall
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3367,6 +3368,13 @@ func (x *RedriveDead) GetIds() [][]byte {
 func (x *RedriveDead) GetOwner() string {
 	if x != nil {
 		return x.Owner
+	}
+	return ""
+}
+
+func (x *RedriveDead) GetSuccessor() string {
+	if x != nil {
+		return x.Successor
 	}
 	return ""
 }
@@ -6231,6 +6239,7 @@ type ConfigureSocket struct {
 	Keys           *KeyRules              `protobuf:"bytes,81,opt,name=keys,proto3" json:"keys,omitempty"`                                            // unset: the socket has one plain mailbox; ignored for methods
 	Expire         int64                  `protobuf:"varint,82,opt,name=expire,proto3" json:"expire,omitempty"`                                       // of a method: as in Socket; the last value applies to the whole class
 	RunAhead       bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                  // of a method: as in Socket
+	Paused         bool                   `protobuf:"varint,470,opt,name=paused,proto3" json:"paused,omitempty"`                                      // from LevelSocketPause on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -6464,6 +6473,13 @@ func (x *ConfigureSocket) GetExpire() int64 {
 func (x *ConfigureSocket) GetRunAhead() bool {
 	if x != nil {
 		return x.RunAhead
+	}
+	return false
+}
+
+func (x *ConfigureSocket) GetPaused() bool {
+	if x != nil {
+		return x.Paused
 	}
 	return false
 }
@@ -10144,15 +10160,16 @@ func (x *Turn) GetAttempt() uint32 {
 // TurnStart is what a worker needs to run a turn.
 type TurnStart struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Turn          *Turn                  `protobuf:"bytes,1,opt,name=turn,proto3" json:"turn,omitempty"`        // without what the turn decides: requests, deadline, more and line
-	Seed          []byte                 `protobuf:"bytes,2,opt,name=seed,proto3" json:"seed,omitempty"`        // see Seed
-	Round         uint32                 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`     // from 0; continue_as_new starts the next
-	Tag           uint32                 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`         // the attempt that committed the previous turn; 0: no worker has run it
-	History       []*Turn                `protobuf:"bytes,5,rep,name=history,proto3" json:"history,omitempty"`  // all earlier turns, or none; sent if they are small and the slot may lack them
-	Upgrade       bool                   `protobuf:"varint,6,opt,name=upgrade,proto3" json:"upgrade,omitempty"` // the turn runs on new code, and the last recorded deadline may differ
-	Runtime       string                 `protobuf:"bytes,7,opt,name=runtime,proto3" json:"runtime,omitempty"`  // as in Changes, of the first turn; empty before it
-	Version       uint32                 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"` // the replay rules of the round; 0 means 1
-	Step          *StepStart             `protobuf:"bytes,140,opt,name=step,proto3" json:"step,omitempty"`      // if set, the attempt runs a step; turn then has only the number after the step's turn
+	Turn          *Turn                  `protobuf:"bytes,1,opt,name=turn,proto3" json:"turn,omitempty"`          // without what the turn decides: requests, deadline, more and line
+	Seed          []byte                 `protobuf:"bytes,2,opt,name=seed,proto3" json:"seed,omitempty"`          // see Seed
+	Round         uint32                 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`       // from 0; continue_as_new starts the next
+	Tag           uint32                 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`           // the attempt that committed the previous turn; 0: no worker has run it
+	History       []*Turn                `protobuf:"bytes,5,rep,name=history,proto3" json:"history,omitempty"`    // all earlier turns, or none; sent if they are small and the slot may lack them
+	Upgrade       bool                   `protobuf:"varint,6,opt,name=upgrade,proto3" json:"upgrade,omitempty"`   // the turn runs on new code, and the last recorded deadline may differ
+	Runtime       string                 `protobuf:"bytes,7,opt,name=runtime,proto3" json:"runtime,omitempty"`    // as in Changes, of the first turn; empty before it
+	Version       uint32                 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`   // the replay rules of the round; 0 means 1
+	Step          *StepStart             `protobuf:"bytes,140,opt,name=step,proto3" json:"step,omitempty"`        // if set, the attempt runs a step; turn then has only the number after the step's turn
+	Rewinds       uint32                 `protobuf:"varint,470,opt,name=rewinds,proto3" json:"rewinds,omitempty"` // how often the call was rewound; a cached instance with another count is stale
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10248,6 +10265,13 @@ func (x *TurnStart) GetStep() *StepStart {
 		return x.Step
 	}
 	return nil
+}
+
+func (x *TurnStart) GetRewinds() uint32 {
+	if x != nil {
+		return x.Rewinds
+	}
+	return 0
 }
 
 // StepStart names the request whose closure an attempt runs, after a replay of the parent if needed.
@@ -10371,6 +10395,7 @@ type RerunCall struct {
 	Of            []byte                 `protobuf:"bytes,2,opt,name=of,proto3" json:"of,omitempty"`
 	FromTurn      uint32                 `protobuf:"varint,3,opt,name=from_turn,json=fromTurn,proto3" json:"from_turn,omitempty"` // repeat the requests from this turn on; 0: the request whose failure escaped
 	SameCode      bool                   `protobuf:"varint,4,opt,name=same_code,json=sameCode,proto3" json:"same_code,omitempty"` // keep the pinned code, if the partition still has it
+	Successor     string                 `protobuf:"bytes,5,opt,name=successor,proto3" json:"successor,omitempty"`                // the ID of the socket that has replaced the call's deleted one; from LevelSuccessors on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10433,6 +10458,227 @@ func (x *RerunCall) GetSameCode() bool {
 	return false
 }
 
+func (x *RerunCall) GetSuccessor() string {
+	if x != nil {
+		return x.Successor
+	}
+	return ""
+}
+
+// RewindCall upgrades a durable call from an earlier turn. It needs LevelRewind. RewindRequest
+// describes the fields.
+type RewindCall struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	SkipCurrent   bool                   `protobuf:"varint,4,opt,name=skip_current,json=skipCurrent,proto3" json:"skip_current,omitempty"`
+	DryRun        bool                   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	Key           string                 `protobuf:"bytes,6,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RewindCall) Reset() {
+	*x = RewindCall{}
+	mi := &file_messages_commands_proto_msgTypes[102]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RewindCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RewindCall) ProtoMessage() {}
+
+func (x *RewindCall) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[102]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
+func (*RewindCall) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+}
+
+func (x *RewindCall) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *RewindCall) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *RewindCall) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *RewindCall) GetSkipCurrent() bool {
+	if x != nil {
+		return x.SkipCurrent
+	}
+	return false
+}
+
+func (x *RewindCall) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *RewindCall) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+// The effect of a rewind on one durable call.
+type RewindPlan struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether the call is left unchanged, because it has not started, has completed, or is already on
+	// the current code.
+	Skipped bool `protobuf:"varint,1,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// The first turn to run again, or 0 if the call has not requested the socket or step.
+	Turn uint32 `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"`
+	// The number of children that the call has started from that turn on.
+	Children uint32 `protobuf:"varint,3,opt,name=children,proto3" json:"children,omitempty"`
+	// The number of those children that are unfinished.
+	OpenChildren  uint32 `protobuf:"varint,4,opt,name=open_children,json=openChildren,proto3" json:"open_children,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RewindPlan) Reset() {
+	*x = RewindPlan{}
+	mi := &file_messages_commands_proto_msgTypes[103]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RewindPlan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RewindPlan) ProtoMessage() {}
+
+func (x *RewindPlan) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[103]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
+func (*RewindPlan) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+}
+
+func (x *RewindPlan) GetSkipped() bool {
+	if x != nil {
+		return x.Skipped
+	}
+	return false
+}
+
+func (x *RewindPlan) GetTurn() uint32 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
+}
+
+func (x *RewindPlan) GetChildren() uint32 {
+	if x != nil {
+		return x.Children
+	}
+	return 0
+}
+
+func (x *RewindPlan) GetOpenChildren() uint32 {
+	if x != nil {
+		return x.OpenChildren
+	}
+	return 0
+}
+
+// RetryNow ends the retry delay of a call or its steps. The reply has a call if one was waiting. It
+// needs LevelRetryNow.
+type RetryNow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RetryNow) Reset() {
+	*x = RetryNow{}
+	mi := &file_messages_commands_proto_msgTypes[104]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RetryNow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RetryNow) ProtoMessage() {}
+
+func (x *RetryNow) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[104]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
+func (*RetryNow) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+}
+
+func (x *RetryNow) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *RetryNow) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
 // Found is the first command of a network.
 type Found struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -10446,7 +10692,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10458,7 +10704,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10471,7 +10717,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -10541,7 +10787,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10553,7 +10799,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10566,7 +10812,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -10790,7 +11036,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10802,7 +11048,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10815,7 +11061,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -10844,7 +11090,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10856,7 +11102,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10869,7 +11115,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -10903,7 +11149,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10915,7 +11161,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10928,7 +11174,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -10947,7 +11193,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10959,7 +11205,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10972,7 +11218,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -10988,7 +11234,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11000,7 +11246,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11013,7 +11259,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Create) GetObject() *Object {
@@ -11059,7 +11305,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11071,7 +11317,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11084,7 +11330,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *By) GetUser() string {
@@ -11160,7 +11406,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11172,7 +11418,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11185,7 +11431,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Function) GetName() string {
@@ -11286,7 +11532,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11298,7 +11544,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11311,7 +11557,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Parameter) GetName() string {
@@ -11372,7 +11618,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11384,7 +11630,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11397,7 +11643,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Update) GetKind() Kind {
@@ -11505,7 +11751,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11517,7 +11763,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11530,7 +11776,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -11581,7 +11827,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11593,7 +11839,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11606,7 +11852,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -11641,7 +11887,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11653,7 +11899,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11666,7 +11912,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -11700,7 +11946,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11712,7 +11958,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11725,7 +11971,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -11791,7 +12037,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11803,7 +12049,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11816,7 +12062,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -11861,7 +12107,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11873,7 +12119,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11886,7 +12132,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -11928,7 +12174,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11940,7 +12186,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11953,7 +12199,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -11983,7 +12229,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11995,7 +12241,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12008,7 +12254,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -12051,7 +12297,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12063,7 +12309,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12076,7 +12322,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -12110,7 +12356,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12122,7 +12368,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12135,7 +12381,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -12155,7 +12401,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12167,7 +12413,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12180,7 +12426,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -12210,7 +12456,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12222,7 +12468,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12235,7 +12481,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -12270,7 +12516,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12282,7 +12528,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12295,7 +12541,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -12324,7 +12570,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12336,7 +12582,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12349,7 +12595,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -12377,7 +12623,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12389,7 +12635,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12402,7 +12648,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Point) GetX() int32 {
@@ -12434,7 +12680,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12446,7 +12692,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12459,7 +12705,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -12539,7 +12785,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12551,7 +12797,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12564,7 +12810,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Report) GetNode() string {
@@ -12622,7 +12868,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12634,7 +12880,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12647,7 +12893,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -12748,7 +12994,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12760,7 +13006,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12773,7 +13019,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -12822,7 +13068,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12834,7 +13080,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12847,7 +13093,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -12868,7 +13114,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12880,7 +13126,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12893,7 +13139,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -12913,7 +13159,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12925,7 +13171,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12938,7 +13184,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -12962,7 +13208,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12974,7 +13220,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12987,7 +13233,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Replica) GetNode() string {
@@ -13038,7 +13284,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13050,7 +13296,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13063,7 +13309,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -13120,7 +13366,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13132,7 +13378,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13145,7 +13391,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -13229,7 +13475,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13241,7 +13487,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13254,7 +13500,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Location) GetPath() string {
@@ -13307,7 +13553,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13319,7 +13565,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13332,7 +13578,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -13498,7 +13744,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13510,7 +13756,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13523,7 +13769,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -13543,7 +13789,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13555,7 +13801,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13568,7 +13814,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -13591,7 +13837,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13603,7 +13849,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13616,7 +13862,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -13666,7 +13912,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13678,7 +13924,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13691,7 +13937,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -13733,7 +13979,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13745,7 +13991,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13758,7 +14004,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -13785,7 +14031,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13797,7 +14043,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13810,7 +14056,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Completed) GetStale() bool {
@@ -13830,13 +14076,14 @@ func (x *Completed) GetState() CallState {
 type CallReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          *Call                  `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Rewind        *RewindPlan            `protobuf:"bytes,2,opt,name=rewind,proto3" json:"rewind,omitempty"` // the reply to RewindCall
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13848,7 +14095,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13861,12 +14108,19 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *CallReply) GetCall() *Call {
 	if x != nil {
 		return x.Call
+	}
+	return nil
+}
+
+func (x *CallReply) GetRewind() *RewindPlan {
+	if x != nil {
+		return x.Rewind
 	}
 	return nil
 }
@@ -13888,7 +14142,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13900,7 +14154,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13913,7 +14167,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -14009,7 +14263,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14021,7 +14275,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14034,7 +14288,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Start) GetSession() string {
@@ -14296,7 +14550,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14308,7 +14562,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14321,7 +14575,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Abort) GetSession() string {
@@ -14370,7 +14624,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14382,7 +14636,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14395,7 +14649,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -14425,7 +14679,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14437,7 +14691,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14450,7 +14704,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -14482,7 +14736,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14494,7 +14748,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14507,7 +14761,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *MapInfo) GetName() string {
@@ -14554,7 +14808,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14566,7 +14820,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14579,7 +14833,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *MapRange) GetMap() string {
@@ -14644,7 +14898,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14656,7 +14910,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14669,7 +14923,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -14696,7 +14950,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14708,7 +14962,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14721,7 +14975,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -14741,7 +14995,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14753,7 +15007,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14766,7 +15020,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -14786,7 +15040,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14798,7 +15052,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14811,7 +15065,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -14830,7 +15084,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14842,7 +15096,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14855,7 +15109,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -14868,7 +15122,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14880,7 +15134,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14893,7 +15147,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -14919,7 +15173,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14931,7 +15185,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14944,7 +15198,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -14995,7 +15249,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15007,7 +15261,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15020,7 +15274,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *AppSocket) GetName() string {
@@ -15054,7 +15308,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15066,7 +15320,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15079,7 +15333,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -15123,7 +15377,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15135,7 +15389,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15148,7 +15402,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -15197,7 +15451,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15209,7 +15463,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15222,7 +15476,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -15299,7 +15553,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15311,7 +15565,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15324,7 +15578,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -15353,7 +15607,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15365,7 +15619,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15378,7 +15632,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -15398,7 +15652,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15410,7 +15664,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15423,7 +15677,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -15446,7 +15700,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15458,7 +15712,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15471,7 +15725,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -15514,7 +15768,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15526,7 +15780,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15539,7 +15793,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -15867,10 +16121,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04Copy\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"C\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"a\n" +
 	"\vRedriveDead\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids\x12\x14\n" +
-	"\x05owner\x18\x02 \x01(\tR\x05owner:\f\x8a\xb5\x18\b\b\x15\x10\x01\x18\x00 \x01\"*\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x1c\n" +
+	"\tsuccessor\x18\x03 \x01(\tR\tsuccessor:\f\x8a\xb5\x18\b\b\x15\x10\x01\x18\x00 \x01\"*\n" +
 	"\bDropDead\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids:\f\x8a\xb5\x18\b\b\x16\x10\x01\x18\x00 \x01\"p\n" +
 	"\bEditDead\x12\x0e\n" +
@@ -16112,7 +16367,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"RetainCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06pinned\x18\x02 \x03(\x04R\x06pinned\x12\x16\n" +
-	"\x06forget\x18\x03 \x03(\x04R\x06forget:\f\x8a\xb5\x18\b\bM\x10\x01\x18\x00 \x01\"\x8b\b\n" +
+	"\x06forget\x18\x03 \x03(\x04R\x06forget:\f\x8a\xb5\x18\b\bM\x10\x01\x18\x00 \x01\"\xa4\b\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -16149,7 +16404,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04kind\x18P \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12%\n" +
 	"\x04keys\x18Q \x01(\v2\x11.flow.v1.KeyRulesR\x04keys\x12\x16\n" +
 	"\x06expire\x18R \x01(\x03R\x06expire\x12\x1c\n" +
-	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead:\f\x8a\xb5\x18\b\b\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x17\n" +
+	"\x06paused\x18\xd6\x03 \x01(\bR\x06paused:\f\x8a\xb5\x18\b\b\n" +
 	"\x10\x01\x18\x00 \x01B\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
@@ -16486,7 +16742,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vnext_answer\x18\n" +
 	" \x01(\x03R\n" +
 	"nextAnswer\x12\x19\n" +
-	"\aattempt\x18\x8c\x01 \x01(\rR\aattempt\"\x8a\x02\n" +
+	"\aattempt\x18\x8c\x01 \x01(\rR\aattempt\"\xa5\x02\n" +
 	"\tTurnStart\x12!\n" +
 	"\x04turn\x18\x01 \x01(\v2\r.flow.v1.TurnR\x04turn\x12\x12\n" +
 	"\x04seed\x18\x02 \x01(\fR\x04seed\x12\x14\n" +
@@ -16496,19 +16752,38 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aupgrade\x18\x06 \x01(\bR\aupgrade\x12\x18\n" +
 	"\aruntime\x18\a \x01(\tR\aruntime\x12\x18\n" +
 	"\aversion\x18\b \x01(\rR\aversion\x12'\n" +
-	"\x04step\x18\x8c\x01 \x01(\v2\x12.flow.v1.StepStartR\x04step\"|\n" +
+	"\x04step\x18\x8c\x01 \x01(\v2\x12.flow.v1.StepStartR\x04step\x12\x19\n" +
+	"\arewinds\x18\xd6\x03 \x01(\rR\arewinds\"|\n" +
 	"\tStepStart\x12\x16\n" +
 	"\x06parent\x18\x01 \x01(\fR\x06parent\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\rR\arequest\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\"*\n" +
 	"\x06Orphan\x12\x12\n" +
-	"\x04call\x18\x01 \x01(\fR\x04call:\f\x8a\xb5\x18\b\b7\x10\x01\x18\x00 \x01\"\x89\x01\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call:\f\x8a\xb5\x18\b\b7\x10\x01\x18\x00 \x01\"\xa7\x01\n" +
 	"\tRerunCall\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x0e\n" +
 	"\x02of\x18\x02 \x01(\fR\x02of\x12\x1b\n" +
 	"\tfrom_turn\x18\x03 \x01(\rR\bfromTurn\x12\x1b\n" +
-	"\tsame_code\x18\x04 \x01(\bR\bsameCode:\f\x8a\xb5\x18\b\b8\x10\x01\x18\x01 \x01\"\x95\x01\n" +
+	"\tsame_code\x18\x04 \x01(\bR\bsameCode\x12\x1c\n" +
+	"\tsuccessor\x18\x05 \x01(\tR\tsuccessor:\f\x8a\xb5\x18\b\b8\x10\x01\x18\x01 \x01\"\xa0\x01\n" +
+	"\n" +
+	"RewindCall\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\tR\x04from\x12!\n" +
+	"\fskip_current\x18\x04 \x01(\bR\vskipCurrent\x12\x17\n" +
+	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x10\n" +
+	"\x03key\x18\x06 \x01(\tR\x03key:\f\x8a\xb5\x18\b\bS\x10\x01\x18\x00 \x01\"{\n" +
+	"\n" +
+	"RewindPlan\x12\x18\n" +
+	"\askipped\x18\x01 \x01(\bR\askipped\x12\x12\n" +
+	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x1a\n" +
+	"\bchildren\x18\x03 \x01(\rR\bchildren\x12#\n" +
+	"\ropen_children\x18\x04 \x01(\rR\fopenChildren\"<\n" +
+	"\bRetryNow\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by:\f\x8a\xb5\x18\b\bR\x10\x01\x18\x00 \x01\"\x95\x01\n" +
 	"\x05Found\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -16786,9 +17061,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"K\n" +
 	"\tCompleted\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12(\n" +
-	"\x05state\x18\x02 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\".\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\"[\n" +
 	"\tCallReply\x12!\n" +
-	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\"\xbb\x01\n" +
+	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\x12+\n" +
+	"\x06rewind\x18\x02 \x01(\v2\x13.flow.v1.RewindPlanR\x06rewind\"\xbb\x01\n" +
 	"\n" +
 	"DeadLetter\x12!\n" +
 	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\x12\x12\n" +
@@ -17025,7 +17301,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 171)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 174)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),             // 0: flow.v1.CallState
 	(Hold)(0),                  // 1: flow.v1.Hold
@@ -17139,86 +17415,89 @@ var file_messages_commands_proto_goTypes = []any{
 	(*StepStart)(nil),          // 109: flow.v1.StepStart
 	(*Orphan)(nil),             // 110: flow.v1.Orphan
 	(*RerunCall)(nil),          // 111: flow.v1.RerunCall
-	(*Found)(nil),              // 112: flow.v1.Found
-	(*NodeInfo)(nil),           // 113: flow.v1.NodeInfo
-	(*NodeUp)(nil),             // 114: flow.v1.NodeUp
-	(*NodeDown)(nil),           // 115: flow.v1.NodeDown
-	(*NodeRemove)(nil),         // 116: flow.v1.NodeRemove
-	(*Rebalance)(nil),          // 117: flow.v1.Rebalance
-	(*Create)(nil),             // 118: flow.v1.Create
-	(*By)(nil),                 // 119: flow.v1.By
-	(*Function)(nil),           // 120: flow.v1.Function
-	(*Parameter)(nil),          // 121: flow.v1.Parameter
-	(*Update)(nil),             // 122: flow.v1.Update
-	(*Delete)(nil),             // 123: flow.v1.Delete
-	(*StoreCommit)(nil),        // 124: flow.v1.StoreCommit
-	(*DropRepository)(nil),     // 125: flow.v1.DropRepository
-	(*RecordLogin)(nil),        // 126: flow.v1.RecordLogin
-	(*RecordEdit)(nil),         // 127: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),     // 128: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),     // 129: flow.v1.StagedSettings
-	(*Rollback)(nil),           // 130: flow.v1.Rollback
-	(*DecideCanary)(nil),       // 131: flow.v1.DecideCanary
-	(*SetTargets)(nil),         // 132: flow.v1.SetTargets
-	(*SlotTarget)(nil),         // 133: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),       // 134: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),       // 135: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),        // 136: flow.v1.SocketPlace
-	(*Point)(nil),              // 137: flow.v1.Point
-	(*ModelChange)(nil),        // 138: flow.v1.ModelChange
-	(*Report)(nil),             // 139: flow.v1.Report
-	(*DeploymentReport)(nil),   // 140: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),         // 141: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),  // 142: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),       // 143: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),    // 144: flow.v1.SetFeatureLevel
-	(*Replica)(nil),            // 145: flow.v1.Replica
-	(*GroupPlacement)(nil),     // 146: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),          // 147: flow.v1.ErrorInfo
-	(*Location)(nil),           // 148: flow.v1.Location
-	(*Reply)(nil),              // 149: flow.v1.Reply
-	(*Replies)(nil),            // 150: flow.v1.Replies
-	(*ChunkPut)(nil),           // 151: flow.v1.ChunkPut
-	(*Enqueued)(nil),           // 152: flow.v1.Enqueued
-	(*Changed)(nil),            // 153: flow.v1.Changed
-	(*Deliveries)(nil),         // 154: flow.v1.Deliveries
-	(*Completed)(nil),          // 155: flow.v1.Completed
-	(*CallReply)(nil),          // 156: flow.v1.CallReply
-	(*DeadLetter)(nil),         // 157: flow.v1.DeadLetter
-	(*Start)(nil),              // 158: flow.v1.Start
-	(*Abort)(nil),              // 159: flow.v1.Abort
-	(*MapWrites)(nil),          // 160: flow.v1.MapWrites
-	(*MapEntry)(nil),           // 161: flow.v1.MapEntry
-	(*MapInfo)(nil),            // 162: flow.v1.MapInfo
-	(*MapRange)(nil),           // 163: flow.v1.MapRange
-	(*MapPage)(nil),            // 164: flow.v1.MapPage
-	(*Notified)(nil),           // 165: flow.v1.Notified
-	(*ItemsAdded)(nil),         // 166: flow.v1.ItemsAdded
-	(*Scheduled)(nil),          // 167: flow.v1.Scheduled
-	(*ScheduleDue)(nil),        // 168: flow.v1.ScheduleDue
-	(*Ended)(nil),              // 169: flow.v1.Ended
-	(*Manifest)(nil),           // 170: flow.v1.Manifest
-	(*AppSocket)(nil),          // 171: flow.v1.AppSocket
-	(*Progress)(nil),           // 172: flow.v1.Progress
-	(*BlobPlacement)(nil),      // 173: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),         // 174: flow.v1.BlobRecord
-	(*BlobRecords)(nil),        // 175: flow.v1.BlobRecords
-	(*PutBlobs)(nil),           // 176: flow.v1.PutBlobs
-	(*SealBlobs)(nil),          // 177: flow.v1.SealBlobs
-	(*SetUpload)(nil),          // 178: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),         // 179: flow.v1.LeaseBlobs
-	nil,                        // 180: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),          // 181: flow.v1.FunctionKind
-	(*Code)(nil),               // 182: flow.v1.Code
-	(*ExternalCode)(nil),       // 183: flow.v1.ExternalCode
-	(*Object)(nil),             // 184: flow.v1.Object
-	(*Setting)(nil),            // 185: flow.v1.Setting
-	(*Webhook)(nil),            // 186: flow.v1.Webhook
-	(ArgumentKind)(0),          // 187: flow.v1.ArgumentKind
-	(Kind)(0),                  // 188: flow.v1.Kind
-	(*StoredCommit)(nil),       // 189: flow.v1.StoredCommit
-	(*Socket)(nil),             // 190: flow.v1.Socket
-	(*BackupStatus)(nil),       // 191: flow.v1.BackupStatus
+	(*RewindCall)(nil),         // 112: flow.v1.RewindCall
+	(*RewindPlan)(nil),         // 113: flow.v1.RewindPlan
+	(*RetryNow)(nil),           // 114: flow.v1.RetryNow
+	(*Found)(nil),              // 115: flow.v1.Found
+	(*NodeInfo)(nil),           // 116: flow.v1.NodeInfo
+	(*NodeUp)(nil),             // 117: flow.v1.NodeUp
+	(*NodeDown)(nil),           // 118: flow.v1.NodeDown
+	(*NodeRemove)(nil),         // 119: flow.v1.NodeRemove
+	(*Rebalance)(nil),          // 120: flow.v1.Rebalance
+	(*Create)(nil),             // 121: flow.v1.Create
+	(*By)(nil),                 // 122: flow.v1.By
+	(*Function)(nil),           // 123: flow.v1.Function
+	(*Parameter)(nil),          // 124: flow.v1.Parameter
+	(*Update)(nil),             // 125: flow.v1.Update
+	(*Delete)(nil),             // 126: flow.v1.Delete
+	(*StoreCommit)(nil),        // 127: flow.v1.StoreCommit
+	(*DropRepository)(nil),     // 128: flow.v1.DropRepository
+	(*RecordLogin)(nil),        // 129: flow.v1.RecordLogin
+	(*RecordEdit)(nil),         // 130: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),     // 131: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),     // 132: flow.v1.StagedSettings
+	(*Rollback)(nil),           // 133: flow.v1.Rollback
+	(*DecideCanary)(nil),       // 134: flow.v1.DecideCanary
+	(*SetTargets)(nil),         // 135: flow.v1.SetTargets
+	(*SlotTarget)(nil),         // 136: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),       // 137: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),       // 138: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),        // 139: flow.v1.SocketPlace
+	(*Point)(nil),              // 140: flow.v1.Point
+	(*ModelChange)(nil),        // 141: flow.v1.ModelChange
+	(*Report)(nil),             // 142: flow.v1.Report
+	(*DeploymentReport)(nil),   // 143: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),         // 144: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),  // 145: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),       // 146: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),    // 147: flow.v1.SetFeatureLevel
+	(*Replica)(nil),            // 148: flow.v1.Replica
+	(*GroupPlacement)(nil),     // 149: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),          // 150: flow.v1.ErrorInfo
+	(*Location)(nil),           // 151: flow.v1.Location
+	(*Reply)(nil),              // 152: flow.v1.Reply
+	(*Replies)(nil),            // 153: flow.v1.Replies
+	(*ChunkPut)(nil),           // 154: flow.v1.ChunkPut
+	(*Enqueued)(nil),           // 155: flow.v1.Enqueued
+	(*Changed)(nil),            // 156: flow.v1.Changed
+	(*Deliveries)(nil),         // 157: flow.v1.Deliveries
+	(*Completed)(nil),          // 158: flow.v1.Completed
+	(*CallReply)(nil),          // 159: flow.v1.CallReply
+	(*DeadLetter)(nil),         // 160: flow.v1.DeadLetter
+	(*Start)(nil),              // 161: flow.v1.Start
+	(*Abort)(nil),              // 162: flow.v1.Abort
+	(*MapWrites)(nil),          // 163: flow.v1.MapWrites
+	(*MapEntry)(nil),           // 164: flow.v1.MapEntry
+	(*MapInfo)(nil),            // 165: flow.v1.MapInfo
+	(*MapRange)(nil),           // 166: flow.v1.MapRange
+	(*MapPage)(nil),            // 167: flow.v1.MapPage
+	(*Notified)(nil),           // 168: flow.v1.Notified
+	(*ItemsAdded)(nil),         // 169: flow.v1.ItemsAdded
+	(*Scheduled)(nil),          // 170: flow.v1.Scheduled
+	(*ScheduleDue)(nil),        // 171: flow.v1.ScheduleDue
+	(*Ended)(nil),              // 172: flow.v1.Ended
+	(*Manifest)(nil),           // 173: flow.v1.Manifest
+	(*AppSocket)(nil),          // 174: flow.v1.AppSocket
+	(*Progress)(nil),           // 175: flow.v1.Progress
+	(*BlobPlacement)(nil),      // 176: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),         // 177: flow.v1.BlobRecord
+	(*BlobRecords)(nil),        // 178: flow.v1.BlobRecords
+	(*PutBlobs)(nil),           // 179: flow.v1.PutBlobs
+	(*SealBlobs)(nil),          // 180: flow.v1.SealBlobs
+	(*SetUpload)(nil),          // 181: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),         // 182: flow.v1.LeaseBlobs
+	nil,                        // 183: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),          // 184: flow.v1.FunctionKind
+	(*Code)(nil),               // 185: flow.v1.Code
+	(*ExternalCode)(nil),       // 186: flow.v1.ExternalCode
+	(*Object)(nil),             // 187: flow.v1.Object
+	(*Setting)(nil),            // 188: flow.v1.Setting
+	(*Webhook)(nil),            // 189: flow.v1.Webhook
+	(ArgumentKind)(0),          // 190: flow.v1.ArgumentKind
+	(Kind)(0),                  // 191: flow.v1.Kind
+	(*StoredCommit)(nil),       // 192: flow.v1.StoredCommit
+	(*Socket)(nil),             // 193: flow.v1.Socket
+	(*BackupStatus)(nil),       // 194: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	11,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -17232,8 +17511,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	20,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	38,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	181, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	172, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	184, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	175, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	19,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	19,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	18,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -17277,17 +17556,17 @@ var file_messages_commands_proto_depIdxs = []int32{
 	12,  // 53: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	11,  // 54: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
 	99,  // 55: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	172, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	175, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	57,  // 57: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	182, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	185, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	65,  // 59: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	182, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	185, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	81,  // 61: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	82,  // 62: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	121, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	124, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	80,  // 64: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	68,  // 65: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	181, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	184, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	95,  // 67: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	68,  // 68: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	70,  // 69: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -17298,7 +17577,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	76,  // 74: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
 	73,  // 75: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
 	72,  // 76: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	147, // 77: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	150, // 77: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
 	85,  // 78: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
 	88,  // 79: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	22,  // 80: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
@@ -17308,7 +17587,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	93,  // 84: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
 	103, // 85: flow.v1.Changes.requests:type_name -> flow.v1.Request
 	102, // 86: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	160, // 87: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	163, // 87: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
 	20,  // 88: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
 	10,  // 89: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
 	101, // 90: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
@@ -17330,97 +17609,98 @@ var file_messages_commands_proto_depIdxs = []int32{
 	107, // 106: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
 	107, // 107: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
 	109, // 108: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	181, // 109: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	184, // 109: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
 	22,  // 110: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	113, // 111: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	180, // 112: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	183, // 113: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	113, // 114: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	184, // 115: flow.v1.Create.object:type_name -> flow.v1.Object
-	120, // 116: flow.v1.Create.functions:type_name -> flow.v1.Function
-	171, // 117: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	119, // 118: flow.v1.Create.by:type_name -> flow.v1.By
-	121, // 119: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	181, // 120: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	185, // 121: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	186, // 122: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	187, // 123: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	188, // 124: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	184, // 125: flow.v1.Update.object:type_name -> flow.v1.Object
-	120, // 126: flow.v1.Update.functions:type_name -> flow.v1.Function
-	171, // 127: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	119, // 128: flow.v1.Update.by:type_name -> flow.v1.By
-	129, // 129: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	188, // 130: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	119, // 131: flow.v1.Delete.by:type_name -> flow.v1.By
-	189, // 132: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	119, // 133: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	119, // 134: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	119, // 135: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	188, // 136: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	119, // 137: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	147, // 138: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	190, // 139: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	190, // 140: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	129, // 141: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	119, // 142: flow.v1.Rollback.by:type_name -> flow.v1.By
-	133, // 143: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	138, // 144: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	119, // 145: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	136, // 146: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	137, // 147: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	118, // 148: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	122, // 149: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	123, // 150: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	140, // 151: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	184, // 152: flow.v1.Report.workers:type_name -> flow.v1.Object
-	170, // 153: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	170, // 154: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	145, // 155: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	191, // 156: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	145, // 157: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	116, // 111: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	183, // 112: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	186, // 113: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	116, // 114: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	187, // 115: flow.v1.Create.object:type_name -> flow.v1.Object
+	123, // 116: flow.v1.Create.functions:type_name -> flow.v1.Function
+	174, // 117: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	122, // 118: flow.v1.Create.by:type_name -> flow.v1.By
+	124, // 119: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	184, // 120: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	188, // 121: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	189, // 122: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	190, // 123: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	191, // 124: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	187, // 125: flow.v1.Update.object:type_name -> flow.v1.Object
+	123, // 126: flow.v1.Update.functions:type_name -> flow.v1.Function
+	174, // 127: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	122, // 128: flow.v1.Update.by:type_name -> flow.v1.By
+	132, // 129: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	191, // 130: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	122, // 131: flow.v1.Delete.by:type_name -> flow.v1.By
+	192, // 132: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	122, // 133: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	122, // 134: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	122, // 135: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	191, // 136: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	122, // 137: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	150, // 138: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	193, // 139: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	193, // 140: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	132, // 141: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	122, // 142: flow.v1.Rollback.by:type_name -> flow.v1.By
+	136, // 143: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	141, // 144: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	122, // 145: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	139, // 146: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	140, // 147: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	121, // 148: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	125, // 149: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	126, // 150: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	143, // 151: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	187, // 152: flow.v1.Report.workers:type_name -> flow.v1.Object
+	173, // 153: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	173, // 154: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	148, // 155: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	194, // 156: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	148, // 157: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
 	8,   // 158: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	148, // 159: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	147, // 160: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	152, // 161: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	153, // 162: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	155, // 163: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	156, // 164: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	150, // 165: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	151, // 166: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	151, // 159: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	150, // 160: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	155, // 161: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	156, // 162: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	158, // 163: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	159, // 164: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	153, // 165: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	154, // 166: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
 	79,  // 167: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	175, // 168: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	149, // 169: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	178, // 168: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	152, // 169: flow.v1.Replies.replies:type_name -> flow.v1.Reply
 	0,   // 170: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	184, // 171: flow.v1.Changed.object:type_name -> flow.v1.Object
-	154, // 172: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	184, // 173: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	187, // 171: flow.v1.Changed.object:type_name -> flow.v1.Object
+	157, // 172: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	187, // 173: flow.v1.Changed.objects:type_name -> flow.v1.Object
 	0,   // 174: flow.v1.Completed.state:type_name -> flow.v1.CallState
 	14,  // 175: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	14,  // 176: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	10,  // 177: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	9,   // 178: flow.v1.Start.again:type_name -> flow.v1.Again
-	182, // 179: flow.v1.Start.code:type_name -> flow.v1.Code
-	181, // 180: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	108, // 181: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	162, // 182: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	161, // 183: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	161, // 184: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	69,  // 185: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	14,  // 186: flow.v1.Ended.call:type_name -> flow.v1.Call
-	120, // 187: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	171, // 188: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	190, // 189: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	173, // 190: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	173, // 191: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	174, // 192: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	174, // 193: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	174, // 194: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	195, // [195:195] is the sub-list for method output_type
-	195, // [195:195] is the sub-list for method input_type
-	195, // [195:195] is the sub-list for extension type_name
-	195, // [195:195] is the sub-list for extension extendee
-	0,   // [0:195] is the sub-list for field type_name
+	113, // 176: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	14,  // 177: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	10,  // 178: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	9,   // 179: flow.v1.Start.again:type_name -> flow.v1.Again
+	185, // 180: flow.v1.Start.code:type_name -> flow.v1.Code
+	184, // 181: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	108, // 182: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	165, // 183: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	164, // 184: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	164, // 185: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	69,  // 186: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	14,  // 187: flow.v1.Ended.call:type_name -> flow.v1.Call
+	123, // 188: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	174, // 189: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	193, // 190: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	176, // 191: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	176, // 192: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	177, // 193: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	177, // 194: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	177, // 195: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	196, // [196:196] is the sub-list for method output_type
+	196, // [196:196] is the sub-list for method input_type
+	196, // [196:196] is the sub-list for extension type_name
+	196, // [196:196] is the sub-list for extension extendee
+	0,   // [0:196] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -17443,12 +17723,12 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[87].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[93].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[128].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[131].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[139].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[142].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -17465,7 +17745,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   171,
+			NumMessages:   174,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

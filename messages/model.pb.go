@@ -2358,7 +2358,10 @@ type Socket struct {
 	KeepBytes int64 `protobuf:"varint,220,opt,name=keep_bytes,json=keepBytes,proto3" json:"keep_bytes,omitempty"`
 	// For an actor's method, whether it can start before the actor's previous method has committed.
 	// Both methods need the setting.
-	RunAhead      bool `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`
+	RunAhead bool `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`
+	// Whether the socket is paused. It then accepts calls, but starts no call and no retry. Durable
+	// calls that have started continue.
+	CallsPaused   bool `protobuf:"varint,470,opt,name=calls_paused,json=callsPaused,proto3" json:"calls_paused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2690,6 +2693,13 @@ func (x *Socket) GetKeepBytes() int64 {
 func (x *Socket) GetRunAhead() bool {
 	if x != nil {
 		return x.RunAhead
+	}
+	return false
+}
+
+func (x *Socket) GetCallsPaused() bool {
+	if x != nil {
+		return x.CallsPaused
 	}
 	return false
 }
@@ -6172,7 +6182,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05mixin\x18\x03 \x01(\bR\x05mixin\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x04R\aversion\"\xfe\v\n" +
+	"\aversion\x18\x04 \x01(\x04R\aversion\"\xa8\f\n" +
 	"\x06Socket\x12\x1e\n" +
 	"\tprocessor\x18\x01 \x01(\tB\x00R\tprocessor\x12\x1a\n" +
 	"\x05queue\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x05queue\x12\x12\n" +
@@ -6223,7 +6233,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04kind\x18\xa9\x01 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12$\n" +
 	"\n" +
 	"keep_bytes\x18\xdc\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepBytes\x12\"\n" +
-	"\trun_ahead\x18\xa2\x02 \x01(\bB\x04\x98\xb5\x18\x01R\brunAheadB\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bB\x04\x98\xb5\x18\x01R\brunAhead\x12(\n" +
+	"\fcalls_paused\x18\xd6\x03 \x01(\bB\x04\x98\xb5\x18\x01R\vcallsPausedB\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +

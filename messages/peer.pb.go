@@ -5208,16 +5208,20 @@ func (x *ActivityQuery) GetMinutes() int64 {
 
 // SocketActivity has the fields of SocketHealth that a partition knows.
 type SocketActivity struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
-	Completed     int64                  `protobuf:"varint,2,opt,name=completed,proto3" json:"completed,omitempty"`
-	Failed        int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
-	Queued        int64                  `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`
-	Running       int64                  `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`
-	OldestWait    int64                  `protobuf:"varint,6,opt,name=oldest_wait,json=oldestWait,proto3" json:"oldest_wait,omitempty"`
-	LastFailed    bool                   `protobuf:"varint,7,opt,name=last_failed,json=lastFailed,proto3" json:"last_failed,omitempty"` // the latest call that was not cancelled has failed or expired
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Socket         string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // ID
+	Completed      int64                  `protobuf:"varint,2,opt,name=completed,proto3" json:"completed,omitempty"`
+	Failed         int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
+	Queued         int64                  `protobuf:"varint,4,opt,name=queued,proto3" json:"queued,omitempty"`
+	Running        int64                  `protobuf:"varint,5,opt,name=running,proto3" json:"running,omitempty"`
+	OldestWait     int64                  `protobuf:"varint,6,opt,name=oldest_wait,json=oldestWait,proto3" json:"oldest_wait,omitempty"`
+	LastFailed     bool                   `protobuf:"varint,7,opt,name=last_failed,json=lastFailed,proto3" json:"last_failed,omitempty"`             // the latest call that was not cancelled has failed or expired
+	Retrying       int64                  `protobuf:"varint,8,opt,name=retrying,proto3" json:"retrying,omitempty"`                                   // unfinished calls with a failed attempt; 0 unless one of them is queued
+	FailedAttempts int64                  `protobuf:"varint,9,opt,name=failed_attempts,json=failedAttempts,proto3" json:"failed_attempts,omitempty"` // since the last success
+	BlockedWait    int64                  `protobuf:"varint,10,opt,name=blocked_wait,json=blockedWait,proto3" json:"blocked_wait,omitempty"`         // the longest time that a key has waited behind a retry, in microseconds
+	Stalled        int64                  `protobuf:"varint,11,opt,name=stalled,proto3" json:"stalled,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *SocketActivity) Reset() {
@@ -5297,6 +5301,34 @@ func (x *SocketActivity) GetLastFailed() bool {
 		return x.LastFailed
 	}
 	return false
+}
+
+func (x *SocketActivity) GetRetrying() int64 {
+	if x != nil {
+		return x.Retrying
+	}
+	return 0
+}
+
+func (x *SocketActivity) GetFailedAttempts() int64 {
+	if x != nil {
+		return x.FailedAttempts
+	}
+	return 0
+}
+
+func (x *SocketActivity) GetBlockedWait() int64 {
+	if x != nil {
+		return x.BlockedWait
+	}
+	return 0
+}
+
+func (x *SocketActivity) GetStalled() int64 {
+	if x != nil {
+		return x.Stalled
+	}
+	return 0
 }
 
 // PrintedQuery asks a node's agent what an attempt that runs there has printed
@@ -7977,7 +8009,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\rActivityQuery\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x19\n" +
-	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\xd2\x01\n" +
+	"\aminutes\x18\xf0\x01 \x01(\x03R\aminutes\"\xd4\x02\n" +
 	"\x0eSocketActivity\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x1c\n" +
 	"\tcompleted\x18\x02 \x01(\x03R\tcompleted\x12\x16\n" +
@@ -7987,7 +8019,12 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\voldest_wait\x18\x06 \x01(\x03R\n" +
 	"oldestWait\x12\x1f\n" +
 	"\vlast_failed\x18\a \x01(\bR\n" +
-	"lastFailed\"K\n" +
+	"lastFailed\x12\x1a\n" +
+	"\bretrying\x18\b \x01(\x03R\bretrying\x12'\n" +
+	"\x0ffailed_attempts\x18\t \x01(\x03R\x0efailedAttempts\x12!\n" +
+	"\fblocked_wait\x18\n" +
+	" \x01(\x03R\vblockedWait\x12\x18\n" +
+	"\astalled\x18\v \x01(\x03R\astalled\"K\n" +
 	"\fPrintedQuery\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12'\n" +
 	"\x05after\x18\x02 \x01(\v2\x11.flow.v1.LogPlaceR\x05after\"\xbf\x01\n" +
