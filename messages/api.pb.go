@@ -12050,8 +12050,7 @@ type Explanation struct {
 	// `building`, `paused`, `stopped`, `blocked`, `no_worker`, `no_cpu`, `no_slot`, `host_gone`,
 	// `ordered`, `turn`, `running`, `leased`, `starting`, `no_leader`, `awaiting`, `delayed`,
 	// `follower`, `key_limit`, `key_rate`, `key_paused`, `debounce`, `suspended`, `stalled`,
-	// `disk_full`, `no_resource`, `quota` or `deadlock`.
-	// `no_resource`, `quota`, `version` or `deadlock`.
+	// `disk_full`, `no_resource`, `quota`, `version` or `deadlock`.
 	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	// A human-readable explanation.
 	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
