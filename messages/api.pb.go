@@ -12049,7 +12049,7 @@ type Explanation struct {
 	// One of `ended`, `gate`, `retry`, `rate_limited`, `processor_deleted`, `build_failed`,
 	// `building`, `paused`, `stopped`, `blocked`, `no_worker`, `no_cpu`, `no_slot`, `host_gone`,
 	// `ordered`, `turn`, `running`, `leased`, `starting`, `no_leader`, `awaiting`, `delayed`,
-	// `follower`, `key_limit`, `key_rate`, `key_paused`, `debounce`, `suspended`, `stalled`,
+	// `socket_paused`, `follower`, `key_limit`, `key_rate`, `key_paused`, `debounce`, `suspended`, `stalled`,
 	// `disk_full`, `no_resource`, `quota`, `version` or `deadlock`.
 	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	// A human-readable explanation.
