@@ -60,9 +60,9 @@ lint: ## run gofmt, vet, golangci-lint, ruff, mypy and tsc
 
 generate: ## regenerate the Go code of messages/*.proto and the web UI's types
 	cd tools && $(GO) run ./genproto
-	$(GO) run ./internal/gosdk/pack
 	$(GO) run ./ui/types
 	$(GO) test -run '^TestPackagesHaveTheVersion$$' . -set-version
+	$(GO) run ./internal/gosdk/pack
 	python3 -B sdk/python/build/reference.py
 	python3 -B sdk/python/tests/conformance/page.py
 

@@ -35,6 +35,11 @@ type AgentConfig struct {
 	Resources map[string]uint32    // units that the node offers, by named resource
 	Fsync     func() time.Duration // how long a write to a log takes; nil: not known
 	Grace     time.Duration        // for the running calls when the node stops; 0: 5 s
+	// AwaitCalls replaces Grace. The node then waits for its running calls, until Interrupt is called.
+	AwaitCalls bool
+	// OnLoad is called when an external node starts to load its app. The function that it returns
+	// receives the result. It may be nil.
+	OnLoad func() (ended func(error))
 	// FetchTimeout is the timeout for reading a call's large values and journal. If 0, it is a minute.
 	FetchTimeout time.Duration
 
@@ -70,6 +75,12 @@ func NewAgent(s *actors.System, config AgentConfig) (*Agent, error) {
 	}
 	if config.Grace == 0 {
 		config.Grace = shutdownGrace
+	}
+	if config.AwaitCalls {
+		config.Grace = noDeadline
+	}
+	if config.OnLoad == nil {
+		config.OnLoad = func() func(error) { return func(error) {} }
 	}
 	pool, cpus := pool.New(0), config.CPUs
 	if plant.On(plant.TooManySlots) {
@@ -122,6 +133,10 @@ func (a *Agent) Stop(ctx context.Context) {
 	a.pool.Stop()
 }
 
+// Interrupt stops the agent without a grace period, so that its running calls are queued again. It does
+// not block, and the caller must still call Stop.
+func (a *Agent) Interrupt() { a.system.Tell(a.pid, &interruptCalls{}) }
+
 // What the agent tells itself.
 type (
 	reconcile struct{}
@@ -129,6 +144,8 @@ type (
 	crowded   struct{ processor string } // all its slots run calls that wait for others
 	beat      struct{}
 	renew     struct{}
+
+	interruptCalls struct{}
 )
 
 // agent is the actor. What it holds is gone after a panic, and so are its
@@ -222,7 +239,11 @@ func (a *agent) Receive(c actor.Context) {
 	case *messages.Panic:
 		panic(m.Reason)
 	case *shutdown:
-		a.shutdown(c)
+		if !a.stopping {
+			a.shutdown(c, a.config.Grace)
+		}
+	case *interruptCalls:
+		a.shutdown(c, 0)
 	case *actor.Restarting, *actor.Stopping:
 		a.quit()
 	case *actor.Stopped:
@@ -234,6 +255,7 @@ func (a *agent) begin(c actor.Context) {
 	a.slots, a.names, a.orphans = map[slotKey]*post{}, map[string]slotKey{}, map[string]bool{}
 	a.waiting = map[string]int{}
 	a.builds = newBuilder(a.system, c.Self(), a.config.Environments, a.workers)
+	a.builds.onLoad = a.config.OnLoad
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.renew(c)
 	a.beat(c)
@@ -252,11 +274,11 @@ func (a *agent) quit() {
 }
 
 // shutdown stops all slots, and then the agent.
-func (a *agent) shutdown(c actor.Context) {
+func (a *agent) shutdown(c actor.Context, grace time.Duration) {
 	a.stopping = true
 	a.builds.stop()
 	for _, p := range a.slots {
-		a.dismiss(c, p, a.config.Grace, "node "+a.config.Name()+" is stopping")
+		a.dismiss(c, p, grace, "node "+a.config.Name()+" is stopping")
 	}
 	if len(a.slots) == 0 {
 		c.Stop(c.Self())
@@ -345,7 +367,7 @@ func (a *agent) prepare(now *Assignments) map[string]*job {
 		e := a.builds.want(o, false)
 		if wanted[e.key] = true; e.ready {
 			j := jobOf(o)
-			j.spare, j.environment = true, e.environment
+			j.spare, j.environment, j.warm = true, e.environment, e.keptWorker(j)
 			jobs[spares(o.Id)] = j
 		}
 	}

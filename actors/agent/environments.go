@@ -81,6 +81,7 @@ type builder struct {
 	known        map[environmentKey]*environment
 	queue        []*environment // Invariant: known, not building, and due
 	building     int
+	onLoad       func() func(error) // as in AgentConfig
 }
 
 // What a builder tells its agent.
@@ -128,7 +129,7 @@ func (b *builder) wantTried(o *messages.Object) *environment {
 // look lets an environment with which no worker starts be prepared again: its
 // Python may have been replaced since. If all is there, that changes nothing.
 func (b *builder) look(key environmentKey) {
-	if e := b.known[key]; e != nil && e.ready && !e.building && !slices.Contains(b.queue, e) {
+	if e := b.known[key]; e != nil && e.ready && !e.isExternal() && !e.building && !slices.Contains(b.queue, e) {
 		b.queue = append(b.queue, e)
 		b.start()
 	}
@@ -197,13 +198,19 @@ func (b *builder) build(e *environment) {
 		result, err := b.environments.Prepare(ctx, e.processor, progress)
 		result.Processor, result.Resources = e.key.processor, resourceRequest(e.key, e.processor)
 		var worker *prestarted
-		if err == nil && tried {
+		keep := false
+		if err == nil && e.isExternal() {
+			progress("loading the app")
+			worker, keep, err = b.load(ctx, e, result)
+		} else if err == nil && tried {
 			progress("starting a test worker")
 			worker, err = try(ctx, b.workers, result)
 		}
 		if worker != nil { // here, since an agent that ends never hears of it
 			context.AfterFunc(ctx, worker.drop)
-			b.system.After(trialStays, worker.drop)
+			if !keep {
+				b.system.After(trialStays, worker.drop)
+			}
 		} else {
 			cancel()
 		}

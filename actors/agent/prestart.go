@@ -20,6 +20,7 @@ type prestarted struct {
 	ready   chan struct{} // closed when the module is imported
 	gone    chan struct{} // closed when exit is set
 	limit   *time.Timer   // of a trial, or nil; it is stopped while the worker waits for units
+	shared  bool          // it was started for slots that share processes
 	exit    Exited
 	loaded  Ready // set before ready is closed
 
@@ -32,7 +33,7 @@ type prestarted struct {
 // prestart starts a worker without waiting for it.
 func prestart(workers Workers, env messages.Environment, limit *time.Timer) *prestarted {
 	ctx, cancel := context.WithCancel(context.Background())
-	e := &prestarted{workers: workers, end: cancel, limit: limit, started: make(chan struct{}), ready: make(chan struct{}), gone: make(chan struct{})}
+	e := &prestarted{workers: workers, end: cancel, limit: limit, shared: env.Sharing != nil, started: make(chan struct{}), ready: make(chan struct{}), gone: make(chan struct{})}
 	go func() {
 		defer close(e.started)
 		if e.worker, e.err = workers.Start(ctx, env, e.onEvents); e.err == nil {

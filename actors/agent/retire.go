@@ -66,6 +66,9 @@ func (a *Agent) preparePins(ctx context.Context, processors map[string]*messages
 			a.system.Log.Debug("cannot list pinned code", "processor", id, "error", err)
 		}
 		for _, pin := range response.GetPins() {
+			if !messages.CanPrepare(processors[id].ResolvedCommit, pin.Code.GetCommit()) {
+				continue
+			}
 			p := proto.CloneOf(processors[id])
 			pin.Code.PutInto(p)
 			if e, err := a.code.Prepare(ctx, p, func(string) {}); err == nil {

@@ -38,7 +38,7 @@ func (s *slot) nextWorker() Workers {
 	if e := s.takeSuccessor(); e != nil {
 		return e
 	}
-	if s.job.warm != nil && s.job.alone() {
+	if s.job.warm != nil && s.job.warm.shared != s.job.alone() {
 		return s.job.warm
 	}
 	return s.workers

@@ -24,6 +24,12 @@ func try(ctx context.Context, workers Workers, env messages.Environment) (*prest
 	defer cancel()
 	limit := time.AfterFunc(trialLimit, cancel)
 	defer limit.Stop()
+	return awaitImport(limited, workers, env, limit)
+}
+
+// awaitImport starts a worker, and waits until it has imported its module or the context ends. limit
+// is the timer that ends the context, or nil.
+func awaitImport(limited context.Context, workers Workers, env messages.Environment, limit *time.Timer) (*prestarted, error) {
 	if env.App == messages.AppCelery { // only this worker sends the signal worker_ready
 		env.AppOptions = append(slices.Clip(env.AppOptions), "first_worker=true")
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
+	"github.com/elasticcode/flow/internal/source"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -73,15 +74,7 @@ func defaultName(p *messages.Processor) string {
 	if p.App == "" {
 		return p.Module
 	}
-	target := p.Module
-	if p.App == messages.AppGo {
-		target = path.Base(target)
-	}
-	if p.App == messages.AppNodeJS {
-		target = path.Base(path.Dir(target[:strings.IndexAny(target+",", "*?[,")] + "x"))
-	}
-	parts := strings.FieldsFunc(target, func(r rune) bool { return strings.ContainsRune(".,:*/ ", r) })
-	return append(parts, "app")[0]
+	return source.AppName(p.App, p.Module)
 }
 
 // spawnApp deploys an app. Its workers report the tasks, and the network creates the sockets.

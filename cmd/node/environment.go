@@ -19,7 +19,7 @@ func variable(flag string) string {
 const spreadDelayVariable = "FLOW_TEST_SPREAD_DELAY"
 
 // foreignVariables lists the variables that flowcli, the clients, running calls and this project's tests use.
-var foreignVariables = []string{"FLOW_API", "FLOW_USER", "FLOW_TOKEN", "FLOW_PASSWORD", "FLOW_CA", "FLOW_CALL", "FLOW_SOCKET", "FLOW_ATTEMPT", "FLOW_TRACKING", "FLOW_WORKER", "FLOW_BIN", "FLOW_SEED", spreadDelayVariable}
+var foreignVariables = []string{"FLOW_API", "FLOW_USER", "FLOW_TOKEN", "FLOW_PASSWORD", "FLOW_CA", "FLOW_CALL", "FLOW_SOCKET", "FLOW_ATTEMPT", "FLOW_TRACKING", "FLOW_WORKER", "FLOW_BIN", "FLOW_SEED", tokenVariable, spreadDelayVariable}
 
 // unknownVariables returns a warning for each FLOW_ variable that matches no setting and may be misspelled.
 func unknownVariables(f *pflag.FlagSet, environ []string) (all []string) {

@@ -29,7 +29,8 @@ type options struct {
 	ui        bool
 	settings  settings
 	print     bool
-	unknown   []string // what is wrong with variables of the environment that set nothing
+	worker    *workerOptions // nil unless the command is worker
+	unknown   []string       // what is wrong with variables of the environment that set nothing
 }
 
 // help has %[1]s where the name of this program stands.
@@ -69,6 +70,7 @@ level rises and nodes with the old version are rejected. To keep a rollback poss
 longer, start the nodes with --feature-level set to the network's current level.
 
 Commands:
+  worker    Run the app that is installed here, such as in your own image
   restore   Create a data directory from a backup (see "%[1]s restore --help")
   recover   Recover after most nodes are permanently lost (see "%[1]s recover --help")
   token     Print an admin token; requires read access to a data directory
@@ -134,13 +136,21 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.StringVar(&c.TestRelay, "test-relay", "", "with --test-clock, the Unix `socket` of a test process that runs Go functions")
 	f.Lookup("test-clock").Hidden, f.Lookup("test-relay").Hidden = true, true
 	f.Usage = func() { fmt.Fprintf(os.Stdout, help+"%[2]s", program(), f.FlagUsages()) }
+	if len(args) > 0 && args[0] == workerCommand {
+		o.worker = new(workerOptions)
+		f, args = o.worker.flags(f), args[1:]
+	}
 	f.SetOutput(io.Discard)
 
 	o.settings = settings{f, map[string]string{}}
 	if err := o.settings.parse(args, env); err != nil {
 		return &o, err
 	}
-	if f.NArg() > 0 {
+	if o.worker != nil {
+		if err := o.worker.read(f, env); err != nil {
+			return &o, err
+		}
+	} else if f.NArg() > 0 {
 		return &o, fmt.Errorf("unexpected argument %q; the node takes flags only", f.Arg(0))
 	}
 	if o.ui {

@@ -77,6 +77,15 @@ func run(args []string) int {
 			stop()
 		}()
 	}
+	if o.worker != nil {
+		cleanup, err := o.becomeExternal(ctx)
+		if err != nil && ctx.Err() != nil {
+			return 0
+		} else if err != nil {
+			return o.refuse(err)
+		}
+		defer cleanup()
+	}
 	for {
 		n, err := node.New(o.config)
 		if err != nil {
@@ -94,6 +103,10 @@ func run(args []string) int {
 
 // refuse says what is wrong with the flags.
 func (o *options) refuse(err error) int {
-	o.printError(fmt.Sprintf("node: %v\nrun `%s --help` for the flags\n", err, program()))
+	command := program()
+	if o.worker != nil {
+		command += " " + workerCommand
+	}
+	o.printError(fmt.Sprintf("node: %v\nrun `%s --help` for the flags\n", err, command))
 	return 2
 }

@@ -13,6 +13,9 @@ import (
 // Module is the path of the SDK's module.
 const Module = "github.com/elasticcode/flow/sdk/go"
 
+// Release is the SDK's release.
+const Release = "0.4.0"
+
 //go:embed sdk.zip
 var archive []byte
 

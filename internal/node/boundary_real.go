@@ -82,6 +82,9 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 	if err != nil {
 		return code{}, err
 	}
+	if c.Installed != nil {
+		return openInstalled(c, p, groups, logger)
+	}
 	users, inherits := c.users(p, isolation), c.inherits(p, trusts)
 	if users != nil {
 		users.Bind = groups.Builds()
@@ -106,8 +109,19 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 	if err != nil {
 		return code{}, err
 	}
+	workers := newWorkers(c.starter(launcher))
+	workers.logger, workers.announceShutdown = logger, launcher.AnnounceShutdown
+	opened := code{source: from, workers: workers, close: launcher.Close, secretFor: source.SecretFor}
+	if c.TestRelay != "" {
+		opened.source = relayedSource{from, from, c.Watchdog[0]}
+	}
+	return opened, nil
+}
+
+// starter returns the function that starts a worker with a launcher.
+func (c Config) starter(launcher *worker.Launcher) startWorker {
 	gpus := c.gpus()
-	start := func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error) {
+	return func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error) {
 		exposeUnits(&env, gpus)
 		if worker.Shares(env) {
 			return launcher.Join(env, events)
@@ -115,11 +129,4 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 		env.Sharing = nil
 		return launcher.Start(ctx, env, events)
 	}
-	workers := newWorkers(start)
-	workers.logger, workers.announceShutdown = logger, launcher.AnnounceShutdown
-	opened := code{source: from, workers: workers, close: launcher.Close, secretFor: source.SecretFor}
-	if c.TestRelay != "" {
-		opened.source = relayedSource{from, from, c.Watchdog[0]}
-	}
-	return opened, nil
 }

@@ -86,6 +86,16 @@ type Config struct {
 	// TestRelay is the Unix socket of a test process that runs the functions of Go apps. It needs TestClock.
 	TestRelay string
 
+	// External is the code that an external node announces. Such a node has the role worker. If its Grace
+	// is 0, it waits for running calls without a limit.
+	External *messages.ExternalCode
+	// Installed is the app that External describes. It is nil in the simulator.
+	Installed *Installation
+	// Interrupt is closed to end a stopping worker node's wait for its calls. It may be nil.
+	Interrupt <-chan struct{}
+
+	// tokenValue is the join token of an external node without --join-token.
+	tokenValue string
 	// localSecret is the file from which a worker node without --join-token derives its token.
 	localSecret string
 }
@@ -113,7 +123,7 @@ func (c Config) defaults() (Config, error) {
 	if c.Role == messages.RoleAll {
 		c.Role = ""
 	}
-	if c.Grace == 0 && c.isWorker() {
+	if c.Grace == 0 && c.isWorker() && c.External == nil {
 		c.Grace = workerGrace
 	}
 	if c.CPUs == 0 {
@@ -125,7 +135,7 @@ func (c Config) defaults() (Config, error) {
 	if c.LogStore == "" {
 		c.LogStore = "wal"
 	}
-	if c.Grace == 0 {
+	if c.Grace == 0 && !c.isWorker() {
 		c.Grace = defaultGrace
 	}
 	if c.Logger == nil {

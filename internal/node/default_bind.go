@@ -17,7 +17,7 @@ func (c Config) defaultBind(from func(address string) string) string {
 			}
 		}
 	}
-	if c.isWorker() && !c.joinsByURL() && (c.JoinToken != "" || c.Insecure) {
+	if c.isWorker() && !c.joinsByURL() && (c.hasJoinToken() || c.Insecure) {
 		for _, address := range c.Join {
 			if own := from(address); own != "" && !loopback(own) {
 				return own

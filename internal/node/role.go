@@ -61,7 +61,7 @@ func (c Config) validateRole() error {
 			return fmt.Errorf("%s: not allowed on a worker node, because %s", flag.name, flag.why)
 		}
 	}
-	if c.JoinToken == "" && !c.Insecure && !loopback(c.Bind) {
+	if !c.hasJoinToken() && !c.Insecure && !loopback(c.Bind) {
 		return fmt.Errorf("--bind %s: a worker node on a non-loopback address requires --join-token; create one with `flowcli add join-token NAME`. If the network has no authentication and only trusted machines can reach it, use --insecure instead", c.Bind)
 	}
 	for _, address := range c.Join {
@@ -82,6 +82,12 @@ func peerAddressOf(gossip string) (string, error) {
 	return join(host, int(port)-1), nil
 }
 
+func (c Config) hasJoinToken() bool { return c.JoinToken != "" || c.tokenValue != "" }
+
+func isJoinToken(text string) bool {
+	return len(text) >= messages.MinJoinToken && len(text) <= messages.MaxJoinToken && len(strings.Fields(text)) == 1
+}
+
 // readJoinToken reads the file that --join-token names.
 func (c Config) readJoinToken() (trust.JoinToken, error) {
 	const op = "read join token"
@@ -94,7 +100,7 @@ func (c Config) readJoinToken() (trust.JoinToken, error) {
 		return trust.JoinToken{}, fmt.Errorf("%s: %w", op, err)
 	}
 	text := strings.TrimSpace(string(data))
-	if len(text) < messages.MinJoinToken || len(text) > messages.MaxJoinToken || len(strings.Fields(text)) != 1 {
+	if !isJoinToken(text) {
 		return trust.JoinToken{}, messages.Errorf(messages.Invalid, op, c.JoinToken, "the file must contain one token of %d to %d bytes", messages.MinJoinToken, messages.MaxJoinToken).
 			WithHint("create one with: flowcli add join-token NAME > FILE")
 	}

@@ -82,7 +82,7 @@ func (m *membership) step(ctx context.Context) error {
 		return errors.Join(joinErr, err)
 	}
 	if m.leaving.Load() || m.isUp(m.view.Load()) {
-		if m.setProblem("") {
+		if problem := m.versionProblem(); m.setProblem(problem) && problem == "" {
 			m.log.Info("this node is ready", "event", "node_ready")
 		}
 		return nil
@@ -160,6 +160,9 @@ func (m *membership) joined(response *messages.WorkerJoinResponse) error {
 	case len(response.Servers) == 0:
 		return errors.New("the response to the join request does not list any servers")
 	}
+	if err := m.checkExternalLevel(response.FeatureLevel); err != nil {
+		return err
+	}
 	m.network, m.epoch, m.rejoinAt = response.NetworkId, response.Epoch, time.Now().Add(trust.RejoinAfter).Round(0) // by the wall clock, like the certificate
 	m.mu.Lock()
 	m.servers, m.server = response.Servers, messages.NodeID(response.Servers[0].Node)
@@ -193,6 +196,9 @@ func (m *membership) poll(ctx context.Context) error {
 	m.servers = v.Servers
 	m.mu.Unlock()
 	wake.Up(m.serversChanged)
+	if err := m.noteVersion(v); err != nil {
+		return err
+	}
 	m.view.Store(v)
 	if created := v.GetNode().GetCreated(); created != 0 {
 		if m.created != 0 && m.created != created {

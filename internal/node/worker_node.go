@@ -49,6 +49,9 @@ type workerNode struct {
 	view    atomic.Pointer[messages.WorkerView] // nil until the first has arrived
 	leaving atomic.Bool
 
+	loaded atomic.Bool // an external node has loaded its app
+	broken chan error  // receives the reason why it cannot
+
 	serversChanged chan struct{} // signalled when servers is set
 
 	mu      sync.Mutex
@@ -60,7 +63,7 @@ type workerNode struct {
 // runWorkerNode runs a worker node until ctx ends, or until it is rejected permanently.
 func runWorkerNode(ctx context.Context, config Config, level uint32) (err error) {
 	w := &workerNode{config: config, log: config.Logger, guard: guard.New(guard.Config{}), serversChanged: make(chan struct{}, 1),
-		problem: "the node has not joined a network yet"}
+		broken: make(chan error, 1), problem: "the node has not joined a network yet"}
 	var c closers
 	defer func() {
 		if err = errors.Join(err, c.close(leaveLimit)); w.place != nil && w.place.used {
@@ -84,7 +87,11 @@ func runWorkerNode(ctx context.Context, config Config, level uint32) (err error)
 	case err = <-rejected:
 		stopFollowing()
 		w.agent.Stop(following) // the servers accept no outcome any more, so the calls get no grace
+		if config.External != nil && w.isUp(w.view.Load()) {
+			w.announceLeave(context.WithoutCancel(ctx), true) // a restarted container is another node
+		}
 		return err
+	case err = <-w.broken:
 	case <-ctx.Done():
 	}
 	w.leave(following)
@@ -92,7 +99,7 @@ func runWorkerNode(ctx context.Context, config Config, level uint32) (err error)
 	if err := <-rejected; err != nil {
 		w.log.Debug("stopped following the servers", "error", err)
 	}
-	return nil
+	return err
 }
 
 func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err error) {
@@ -100,6 +107,8 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 		if w.token, err = w.config.readJoinToken(); err != nil {
 			return err
 		}
+	} else if w.config.tokenValue != "" {
+		w.token = trust.NewJoinToken(w.config.tokenValue)
 	} else if w.config.localSecret = w.config.neighbourServerSecret(); w.config.localSecret != "" {
 		if err := w.readLocalToken(); err != nil {
 			return err
@@ -133,7 +142,7 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 	w.info = &messages.NodeInfo{Id: string(id), Name: self.Name, AnyName: w.config.Name == "", Boot: self.Boot, Cpus: int32(w.config.CPUs),
 		ApiAddress: join(w.config.Advertise, port), PeerAddress: peerAddress,
 		Hostname: hostname, Version: messages.Version, FeatureLevel: level, Pid: int32(os.Getpid()), Isolation: isolation, Labels: w.config.Labels, Zone: w.config.Zone}
-	w.info.Resources = w.config.Resources
+	w.info.Resources, w.info.External = w.config.Resources, w.config.External
 	w.config.gauge(w.info, w.world.disk)
 
 	network := w.world.network
@@ -157,6 +166,10 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 	if w.config.joinsByURL() {
 		peers = "tunnels to " + strings.Join(w.config.Join, " or ")
 	}
+	if e := w.config.External; e != nil {
+		w.say("external node with version %s of %s, probes on http://%s, %s", e.Version, e.Module, join(w.config.Bind, port), peers)
+		return nil
+	}
 	w.say("worker node with its API on http://%s, %s, data in %s", w.info.ApiAddress, peers, w.place.path)
 	return nil
 }
@@ -173,7 +186,9 @@ func (w *workerNode) openWork(c *closers) (err error) {
 		return err
 	}
 	c.add("workers", func(context.Context) error { return w.code.close() })
-	w.code.source = sealedSource{w.code.source, remote.unseal, remote.addressToRead}
+	if w.config.Installed == nil {
+		w.code.source = sealedSource{w.code.source, remote.unseal, remote.addressToRead}
+	}
 	w.code.workers.level = remote.Level
 	w.code.workers.variables = func(ctx context.Context, secrets []string) (map[string]string, error) {
 		return variablesOf(ctx, secrets, remote.Secret)
@@ -195,22 +210,28 @@ func (w *workerNode) openWork(c *closers) (err error) {
 	w.agent, err = agent.NewAgent(w.system, agent.AgentConfig{FetchTimeout: fetchTimeout, Boot: w.info.Boot, CPUs: w.config.CPUs, Grace: w.config.Grace, Name: w.name, Hostname: w.info.Hostname,
 		Memory: w.config.offeredMemory(), Resources: w.config.Resources, Proposer: remote, Values: remote, Partitions: w.router,
 		Blobs:        agent.Blobs{Store: w.blobs.Store, Fetch: remote.fetchBlobs, Allow: remote.allowBlobs},
-		Environments: w.code.source, Workers: w.code.workers, Leader: anyLeader})
+		Environments: w.code.source, Workers: w.code.workers, Leader: anyLeader, AwaitCalls: w.config.Grace == 0, OnLoad: w.onLoad})
 	return err
 }
 
 // neighbourServerSecret returns the secret file of a server that this user runs on this machine and
 // that --join names, or "".
 func (c Config) neighbourServerSecret() string {
+	live := c.neighbourServers()
+	if i := slices.IndexFunc(live, func(e discovery.Entry) bool { return e.Secret != "" && c.joinsNeighbour(e.Gossip) }); i >= 0 {
+		return live[i].Secret
+	}
+	return ""
+}
+
+// neighbourServers returns the servers that this user runs on this machine.
+func (c Config) neighbourServers() []discovery.Entry {
 	dir := c.Runtime
 	if dir == "" {
 		dir, _ = discovery.Dir() // on error, no server is found
 	}
 	live, _ := discovery.Live(dir) // likewise
-	if i := slices.IndexFunc(live, func(e discovery.Entry) bool { return e.Secret != "" && c.joinsNeighbour(e.Gossip) }); i >= 0 {
-		return live[i].Secret
-	}
-	return ""
+	return live
 }
 
 func (w *workerNode) readLocalToken() error {
@@ -227,25 +248,25 @@ const leaveTimeout = 3 * time.Second
 // leave takes the node out of placement, lets its calls finish, and removes it from the network.
 func (w *workerNode) leave(ctx context.Context) {
 	w.leaving.Store(true)
-	w.say("stopping; running calls have up to %v to complete, and the others are queued again", w.config.Grace)
-	tell := func(done bool) {
-		if w.view.Load() == nil {
-			return // the node has never joined
-		}
-		ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
-		defer cancel()
-		if _, err := w.request(ctx, cluster.KindLeave, &messages.WorkerLeaveRequest{Boot: w.info.Boot, Done: done}); err != nil {
-			w.log.Warn("cannot tell the servers that this node is leaving", "error", err)
-		}
-	}
-	var telling sync.WaitGroup
-	telling.Go(func() { tell(false) })
-	limited, cancel := context.WithTimeout(ctx, w.config.Grace+leaveTimeout)
+	limited, cancel := w.drainContext(ctx)
 	defer cancel()
-	w.code.workers.announceShutdown(time.Now().Add(w.config.Grace))
+	var telling sync.WaitGroup
+	telling.Go(func() { w.announceLeave(ctx, false) })
 	w.agent.Stop(limited)
 	telling.Wait()
-	tell(true)
+	w.announceLeave(ctx, true)
+}
+
+// announceLeave notifies the servers that the node is stopping, or has stopped.
+func (w *workerNode) announceLeave(ctx context.Context, done bool) {
+	if w.view.Load() == nil {
+		return // the node has never joined
+	}
+	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
+	defer cancel()
+	if _, err := w.request(ctx, cluster.KindLeave, &messages.WorkerLeaveRequest{Boot: w.info.Boot, Done: done}); err != nil {
+		w.log.Warn("cannot tell the servers that this node is leaving", "error", err)
+	}
 }
 
 // name returns the name that the network has given the node.

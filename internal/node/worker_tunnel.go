@@ -40,7 +40,7 @@ func (c Config) validateJoinURLs() error {
 			return fmt.Errorf("--join: %w", err) // the URL may contain a password
 		}
 	}
-	if c.JoinToken == "" {
+	if !c.hasJoinToken() {
 		return errors.New("--join: a URL requires --join-token; create one with `flowcli add join-token NAME`. A network without authentication does not accept worker nodes by URL")
 	}
 	return nil

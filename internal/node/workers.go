@@ -42,6 +42,8 @@ type workers struct {
 	level func() uint32
 	// token gives what a processor's functions show to the API, until end is called. nil: they need nothing.
 	token func(processor, shared string) (token string, end func())
+	// ownProgram is set on an external node with a Go program.
+	ownProgram bool
 }
 
 // equip gives a worker that is about to start its secrets and its token. end takes the token back.
@@ -56,7 +58,9 @@ func (w workers) equip(ctx context.Context, env *messages.Environment) (end func
 		return func() {}, err
 	}
 	shared := ""
-	if env.Sharing != nil {
+	if env.Sharing != nil && w.ownProgram {
+		shared = env.Commit // its one process can outlast a change of the settings
+	} else if env.Sharing != nil {
 		shared = env.Sharing.Code
 	}
 	env.Variables["FLOW_TOKEN"], end = w.token(env.Processor, shared)
@@ -90,7 +94,7 @@ func (w workers) Start(ctx context.Context, env messages.Environment, events fun
 				continue
 			}
 			if ready, ok := e.(worker.Ready); ok && ready.Manifest != "" {
-				manifest, err := readManifest(ready.Manifest, masked)
+				manifest, err := w.readFirstFrame(ready.Manifest, masked)
 				all = append(all, agent.Ready{Manifest: manifest, Err: err})
 				continue
 			}
@@ -110,6 +114,16 @@ func (w workers) Start(ctx context.Context, env messages.Environment, events fun
 		return nil, err
 	}
 	return workerProcess{p, masked}, nil
+}
+
+// readFirstFrame returns the manifest that an app's worker has reported.
+func (w workers) readFirstFrame(text string, masked *mask) (_ *messages.Manifest, err error) {
+	if w.ownProgram {
+		if text, err = worker.CheckSDK(text); err != nil {
+			return nil, err
+		}
+	}
+	return readManifest(text, masked)
 }
 
 type workerProcess struct {

@@ -42,6 +42,18 @@ func findApp(tree *object.Tree, p *messages.Processor) (module, error) {
 	return found, err
 }
 
+// AppName returns the default name of an app's processor. That is its package, or the folder of its files.
+func AppName(kind, target string) string {
+	if kind == messages.AppGo {
+		target = path.Base(target)
+	}
+	if kind == messages.AppNodeJS {
+		target = path.Base(path.Dir(target[:strings.IndexAny(target+",", "*?[,")] + "x"))
+	}
+	parts := strings.FieldsFunc(target, func(r rune) bool { return strings.ContainsRune(".,:*/ ", r) })
+	return append(parts, "app")[0]
+}
+
 // firstMatch returns the dotted name of the Python file that matches a pattern and is nearest to the
 // root, or "".
 func firstMatch(pattern string, files []string) (name string) {

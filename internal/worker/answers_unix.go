@@ -9,6 +9,7 @@ import "bytes"
 // before all of them: it cannot be told apart.
 func (p *Process) addPrinted(d *Done, first sent, fresh bool) {
 	own := len(d.Log)
+	p.echo.completed(first.seq, d.Log)
 	if fresh {
 		d.Log = joined(d.Log, p.printed.take(p.limits.Log-len(d.Log)))
 	}

@@ -30,6 +30,8 @@ type dialogue struct {
 	resizePipe func(large bool) // changes the capacity of the response pipe; may be nil
 	kill       func()           // kills a worker that has an inputs directory
 
+	onSaid func(seq uint64, text []byte) // receives the output of concurrent calls; may be nil
+
 	mu     sync.Mutex
 	next   uint64 // sequence number of the next work
 	sent   []sent // works without an answer, oldest first
@@ -208,7 +210,11 @@ func (d *dialogue) event(kind byte, body []byte, loaded bool) (Event, error) {
 	case frameWant:
 		return Wants{}, nil
 	case frameAlone, frameSaid, frameWaits, frameGoes:
-		return d.concurrentEvent(kind, body)
+		e, err := d.concurrentEvent(kind, body)
+		if s, ok := e.(said); ok && d.onSaid != nil {
+			d.onSaid(s.of.seq, s.text)
+		}
+		return e, err
 	default:
 		return d.done(kind, body)
 	}

@@ -87,6 +87,9 @@ type hello struct {
 
 	Root string `json:"root,omitempty"` // the working directory of functions; empty: the worker's own directory
 
+	// Home is set on an external node. It is the worker's own directory, in which other workers start.
+	Home string `json:"home,omitempty"`
+
 	Memory int64 `json:"memory,omitempty"` // the node's --worker-memory in bytes
 
 	Restricted bool `json:"restricted,omitempty"` // as in messages.Environment

@@ -77,7 +77,7 @@ func (l *Lane) advance() {
 		return
 	}
 	end := l.apart
-	for end < len(l.queue) && (l.loops.apart[l.queue[end].Function] || l.loops.suspects[l.queue[end].Call]) {
+	for end < len(l.queue) && !l.loops.sole && (l.loops.apart[l.queue[end].Function] || l.loops.suspects[l.queue[end].Call]) {
 		end++
 	}
 	switch {

@@ -56,6 +56,8 @@ type Config struct {
 	Space   *Space  // hides the node's files from all others; nil: nothing does
 	Groups  *Groups // bound what workers take; nil: nothing does
 	Relay   string  // the Unix socket of a test process that runs all Go workers; empty on other nodes
+
+	External *External // nil on other nodes
 }
 
 // Launcher starts workers and ends them.

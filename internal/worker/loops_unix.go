@@ -21,7 +21,8 @@ const idleTimeout = 2 * time.Second
 // Callers get a Lane, which sends one call at a time to a loop with free capacity.
 type loops struct {
 	launcher *Launcher
-	env      messages.Environment
+	env      messages.Environment // in a sole pool, mu guards it
+	sole     bool
 
 	mu       sync.Mutex // guards the remaining fields, the loops and the lanes
 	all      []*loop
@@ -30,8 +31,10 @@ type loops struct {
 	apart    map[string]bool          // functions that are not coroutines, and would block a loop
 	suspects map[messages.CallID]bool // calls that shared a process when it died
 	sends    uint64
-	paused   bool // starting processes is paused
-	gone     bool // removed from the launcher
+	paused   bool   // starting processes is paused
+	gone     bool   // removed from the launcher
+	alive    int    // processes that have not exited
+	manifest string // of the latest process, on an external node
 }
 
 // loop is one process of the pool.
@@ -42,6 +45,7 @@ type loop struct {
 	ready     bool
 	blocker   *Lane // its call blocks the others
 	draining  bool  // it accepts no more calls
+	stale     bool  // in a sole pool, it is replaced as soon as it is idle
 	calls     int64 // calls sent
 	ended     int64 // calls completed
 	killedFor *Lane // the lane whose stuck call got the process killed
@@ -82,13 +86,20 @@ func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Lane,
 	if l.closed {
 		return nil, messages.Errorf(messages.Unavailable, "start worker", env.Module, "the node is stopping")
 	}
-	o := l.loops[env.Sharing.Code]
+	key := env.Sharing.Code
+	if l.isSole(env) {
+		key = ""
+	}
+	o := l.loops[key]
 	if o == nil {
-		o = &loops{launcher: l, env: env, apart: map[string]bool{}, suspects: map[messages.CallID]bool{}}
-		l.loops[env.Sharing.Code] = o
+		o = &loops{launcher: l, env: env, sole: l.isSole(env), apart: map[string]bool{}, suspects: map[messages.CallID]bool{}}
+		l.loops[key] = o
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if o.sole {
+		o.reconfigure(env)
+	}
 	lane := &Lane{loops: o, events: events}
 	o.lanes = append(o.lanes, lane)
 	o.serve()
@@ -100,11 +111,11 @@ func (o *loops) serve() {
 	for _, l := range o.lanes {
 		if !l.ready && o.isReady() {
 			l.ready = true
-			l.emit(Ready{})
+			l.emit(Ready{Manifest: o.manifest})
 		}
 	}
 	for len(o.waiting) > 0 {
-		at := slices.IndexFunc(o.all, func(p *loop) bool { return p.takes() && len(p.runs) < o.env.Sharing.Calls })
+		at := slices.IndexFunc(o.all, func(p *loop) bool { return p.takes() && p.hasRoom(o.waiting[0]) })
 		if at < 0 {
 			break
 		}
@@ -118,7 +129,7 @@ func (o *loops) serve() {
 			room += o.env.Sharing.Calls
 		}
 	}
-	if !o.paused && (len(o.waiting) > room || len(o.lanes) > 0 && len(o.all) == 0) {
+	if !o.paused && !(o.sole && o.alive > 0) && (len(o.waiting) > room || len(o.lanes) > 0 && len(o.all) == 0) {
 		o.start()
 	}
 }
@@ -133,9 +144,11 @@ func (p *loop) takes() bool { return p.ready && p.blocker == nil && !p.draining 
 func (o *loops) start() {
 	p := &loop{of: o, runs: map[running]*Lane{}}
 	o.all = append(o.all, p)
+	o.alive++
+	env := o.env
 	go func() {
 		started := make(chan struct{})
-		process, err := o.launcher.Start(context.Background(), o.env, func(some ...Event) {
+		process, err := o.launcher.Start(context.Background(), env, func(some ...Event) {
 			<-started
 			p.handleEvents(some)
 		})
@@ -162,7 +175,11 @@ func (p *loop) run(l *Lane) {
 	p.runs[running{w.Call, w.Attempt}] = l
 	p.calls++
 	most := p.of.env.Sharing.MaxCalls
-	p.draining = most > 0 && p.calls >= most
+	if worn := most > 0 && p.calls >= most; p.of.sole {
+		p.stale = p.stale || worn
+	} else {
+		p.draining = worn
+	}
 	if err := p.Send(w); err != nil { // it has just exited, and Exited follows
 		p.draining = true
 	}
@@ -176,7 +193,9 @@ func (p *loop) handleEvents(some []Event) {
 	for _, e := range some {
 		switch e := e.(type) {
 		case Ready:
-			p.ready = true
+			if p.ready = true; o.launcher.config.External != nil {
+				o.manifest = e.Manifest
+			}
 		case Begun:
 			p.runs[running{e.Call, e.Attempt}].begins(e)
 		case *Done:
@@ -258,7 +277,7 @@ func (p *loop) stopIfIdle() {
 	if len(p.runs) > 0 || !p.ready {
 		return
 	}
-	if p.draining {
+	if p.draining || p.stale {
 		p.close()
 		return
 	}
@@ -289,6 +308,7 @@ func (p *loop) exited(e Exited) {
 	o, loaded := p.of, p.ready || p.draining
 	unused := p.ready && p.calls == 0 // if it also was not stopped, it exited on its own
 	p.leave()
+	o.alive--
 	begun := 0
 	for _, l := range p.runs {
 		if l.begun {
@@ -344,7 +364,7 @@ func (o *loops) pause() {
 // left removes a lane. After the last one, the processes exit unless another lane joins soon.
 func (o *loops) left(l *Lane) {
 	o.lanes = slices.DeleteFunc(o.lanes, func(other *Lane) bool { return other == l })
-	if len(o.lanes) > 0 {
+	if len(o.lanes) > 0 || o.sole {
 		return
 	}
 	time.AfterFunc(idleTimeout, func() {

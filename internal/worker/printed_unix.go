@@ -29,6 +29,7 @@ type printed struct {
 	raw   syscall.RawConn
 	fd    int
 	bound int
+	echo  *echo
 	idle  func() bool   // no call is with the worker
 	done  chan struct{} // closed when the reading goroutine has ended
 
@@ -38,12 +39,12 @@ type printed struct {
 	all  int    // bytes since the last answer
 }
 
-func newPrinted(file *os.File, bound int, idle func() bool) (*printed, error) {
+func newPrinted(file *os.File, bound int, idle func() bool, echo *echo) (*printed, error) {
 	raw, err := file.SyscallConn()
 	if err != nil {
 		return nil, err
 	}
-	p := &printed{file: file, raw: raw, bound: bound, idle: idle, done: make(chan struct{})}
+	p := &printed{file: file, raw: raw, bound: bound, idle: idle, echo: echo, done: make(chan struct{})}
 	if err := raw.Control(func(fd uintptr) { p.fd = int(fd) }); err != nil {
 		return nil, err
 	}
@@ -87,6 +88,7 @@ func (p *printed) some() (int, error) {
 	if n <= 0 {
 		return 0, err
 	}
+	p.echo.direct(b[:n])
 	p.all += n
 	if room := p.bound - len(p.call); room > 0 {
 		p.call = append(p.call, b[:min(n, room)]...)

@@ -42,6 +42,7 @@ type Process struct {
 	pipe     *requests
 	answers  *os.File
 	printed  *printed
+	echo     *echo
 	live     live
 	turn     *os.File // counts how often the worker may go on that has lent its CPU
 	events   func(...Event)
@@ -99,6 +100,7 @@ func (p *Process) after(d time.Duration, f func()) {
 // and tells the end. It is the goroutine that all events come from.
 func (p *Process) run(report *bufio.Reader) {
 	go p.guard(report)
+	stopEcho := p.echo.follow(p)
 	loaded, err := p.read(p.answers, p.events)
 	if err != nil {
 		p.end("was terminated: it sent invalid data instead of a valid response: " + err.Error())
@@ -114,6 +116,7 @@ func (p *Process) run(report *bufio.Reader) {
 	p.end("")
 	p.pipe.close()
 	tail := p.printed.close()
+	stopEcho()
 	unfinished := p.Unfinished()
 	log := p.unanswered()
 	p.answers.Close()

@@ -46,7 +46,8 @@ func (l *Launcher) start(ctx context.Context, env messages.Environment, events f
 	if !p.contained {
 		p.groups = l.config.Groups
 	}
-	p.events = p.explain(events)
+	p.events, p.echo = p.explain(events), l.newEcho(env)
+	p.onSaid = p.echo.running
 	report, err := p.spawn(ctx, env)
 	if err != nil {
 		_ = p.groups.remove(p.mark.group()) // the error of the start says more
@@ -160,6 +161,9 @@ func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, er
 	args := append([]string{watchdogName}, path[1:]...)
 	argv := append([]string{env.Interpreter}, p.launcher.runs(env)...)
 	variables := environment(inherited(os.Environ(), p.launcher.config.Inherit, env.Apart), env.Interpreter, p.mark)
+	if external := p.launcher.config.External; external != nil {
+		argv, variables = append(argv, external.Arguments...), append(externalEnvironment(env, p.mark), startDirVariable+"="+env.Dir)
+	}
 	if api := p.launcher.config.API; api != "" {
 		variables = append(variables, "FLOW_API="+api)
 	}
@@ -262,7 +266,7 @@ func (p *Process) connect(env messages.Environment, s *pipes) (err error) {
 	if p.pipe, err = newRequests(s.requests); err != nil {
 		return err
 	}
-	if p.printed, err = newPrinted(s.printed, p.limits.Log, p.idle); err != nil {
+	if p.printed, err = newPrinted(s.printed, p.limits.Log, p.idle, p.echo); err != nil {
 		return err
 	}
 	p.answers, p.live, p.turn = s.answers, live{s.live}, s.turn
@@ -286,6 +290,9 @@ func (l *Launcher) runs(env messages.Environment) []string {
 	if env.Language == messages.NodeJS {
 		return []string{filepath.Join(l.runner, "nodejs", "runner.cjs")}
 	}
+	if l.config.External != nil { // it has no home directory for a cache
+		return []string{"-u", filepath.Join(l.runner, "runner.py")}
+	}
 	if cache := bytecodeCache(env); cache != "" {
 		return []string{"-u", filepath.Join(l.runner, "bytecode.py"), cache, filepath.Join(l.runner, "runner.py")}
 	}
@@ -304,6 +311,9 @@ func (p *Process) greets(env messages.Environment) hello {
 	}
 	if p.groups != nil {
 		h.Memory = p.groups.bounds.Memory
+	}
+	if p.launcher.config.External != nil {
+		h.Home, env.Root = p.dir, ""
 	}
 	return h.withCode(env)
 }

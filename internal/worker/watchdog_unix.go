@@ -42,6 +42,8 @@ const (
 	// spaceVariable instructs a watchdog to start its program in new namespaces. The program does not
 	// inherit it.
 	spaceVariable = "FLOW_SPACE"
+	// startDirVariable names the directory in which the watchdog starts its program.
+	startDirVariable = "FLOW_START_DIR"
 	// markVariable carries a worker's mark in the environment of its processes.
 	markVariable = "FLOW_WORKER"
 )
@@ -134,12 +136,14 @@ func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups st
 	}
 	carryMark(mark(m))
 	direct := take(directVariable) != ""
+	dir := take(startDirVariable)
 	pid, env := 0, os.Environ()
 	if direct {
 		env = applyDeferred(env)
 	}
 	err = startInGroups(groups, func() (err error) {
 		pid, err = syscall.ForkExec(programPath(argv[0]), argv, &syscall.ProcAttr{
+			Dir:   dir,
 			Env:   env,
 			Files: []uintptr{0, 1, 2, fdRequests, fdAnswers, fdLive, fdTurn},
 			Sys:   attr,

@@ -25,7 +25,7 @@ func enterWorker() (p workerProcess) {
 	const dirVariable, helloVariable = "FLOW_GO_DIR", "FLOW_GO_HELLO"
 	dir := os.Getenv(dirVariable)
 	if dir == "" {
-		return workerProcess{err: errors.New("this program is a worker, which a node starts; to run it, use: flowcli dev --app ./PACKAGE")}
+		return workerProcess{err: errors.New("this program is a worker, which a node starts; to run it, use: flowcli dev --app ./PACKAGE, or flow-node worker -- PROGRAM")}
 	}
 	p.helloFile = os.Getenv(helloVariable)
 	if p.err = errors.Join(os.Unsetenv(dirVariable), os.Unsetenv(helloVariable), os.Chdir(dir)); p.err == nil {

@@ -51,6 +51,9 @@ func (r *runner) serve() (err error) {
 	if r.hello.App != "" {
 		manifest = r.app.manifest()
 	}
+	if r.hello.Home != "" {
+		manifest = append([]byte(wire.Release), manifest...)
+	}
 	r.link.Send(wire.FrameReady, manifest)
 	ended := make(chan error, 1)
 	go r.read(ended)

@@ -1,0 +1,39 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// An external node loads its app once, in a trial without a time limit. That worker then waits for the
+// first slot that needs one, however late the node's version becomes current.
+
+func (e *environment) isExternal() bool { return messages.IsVersion(e.key.commit) }
+
+// load starts the first worker of an external node. keep reports whether a slot can use that worker.
+func (b *builder) load(ctx context.Context, e *environment, env messages.Environment) (worker *prestarted, keep bool, err error) {
+	sharing := jobOf(&messages.Object{Id: e.key.processor, Spec: &messages.Object_Processor{Processor: e.processor}}).sharing()
+	if env.App != messages.AppCelery { // every process of a shared pool would send worker_ready
+		env.Sharing = sharing
+	}
+	ended := b.onLoad()
+	if worker, err = awaitImport(ctx, b.workers, env, nil); err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("load the app: %w", ctx.Err())
+	}
+	ended(err)
+	return worker, env.Sharing == sharing, err
+}
+
+// keptWorker returns the worker of an external node's trial, or nil. It stops a worker that the job's
+// slots cannot use any more.
+func (e *environment) keptWorker(j *job) *prestarted {
+	if !e.isExternal() || e.warm == nil {
+		return nil
+	}
+	if e.warm.shared == j.alone() && e.environment.App != messages.AppCelery {
+		e.warm.drop()
+	}
+	return e.warm
+}
