@@ -125,7 +125,7 @@ func rules() map[string][]string {
 	for _, user := range []string{"internal/api", "cmd/flowcli"} {
 		r[user] = append(r[user], "internal/yamlpaste")
 	}
-	for _, user := range []string{"internal/node", "internal/sink", "sim"} {
+	for _, user := range []string{"internal/node", "internal/sink", "sim", "cmd/bench"} {
 		r[user] = slices.Concat(r[user], []string{"internal/testports"})
 	}
 	for _, user := range []string{"internal/source", "internal/worker", "cmd/flowcli", "cmd/bench", "sim"} {

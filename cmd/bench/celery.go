@@ -106,32 +106,11 @@ func celeryCosts(ctx context.Context, o options, dir string, r *Report) error {
 }
 
 func celeryOnRedis(ctx context.Context, o options, python, dir string) ([]Figure, error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, err
-	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, err
-	}
-	address, port := listener.Addr().String(), listener.Addr().(*net.TCPAddr).Port
-	if err := listener.Close(); err != nil {
-		return nil, err
-	}
-	stopRedis, err := startProcessGroup(exec.CommandContext(ctx, "redis-server", "--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", dir,
-		"--save", "", "--appendonly", "yes", "--appendfsync", "always"))
+	broker, stopRedis, err := startRedis(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
 	defer stopRedis()
-	starting, cancel := context.WithTimeout(ctx, startLimit)
-	defer cancel()
-	if err := chaos.Until(starting, "Redis to listen", func() bool {
-		c, err := new(net.Dialer).DialContext(starting, "tcp", address)
-		return err == nil && c.Close() == nil
-	}); err != nil {
-		return nil, err
-	}
-	broker := "SHOP_REDIS=redis://" + address
 	worker := exec.CommandContext(ctx, python, "-B", "-m", "celery", "-A", "shop", "worker", "-c", celeryWorkers, "--without-mingle", "--without-gossip", "--without-heartbeat")
 	worker.Dir, worker.Env = celeryCode, append(os.Environ(), broker)
 	stopWorker, err := startProcessGroup(worker)
@@ -140,6 +119,36 @@ func celeryOnRedis(ctx context.Context, o options, python, dir string) ([]Figure
 	}
 	defer stopWorker()
 	return publishCeleryTasks(ctx, o, python, broker)
+}
+
+// startRedis starts a Redis server, and returns the variable that selects it.
+func startRedis(ctx context.Context, dir string) (broker string, stop func(), err error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", nil, err
+	}
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		return "", nil, err
+	}
+	address, port := listener.Addr().String(), listener.Addr().(*net.TCPAddr).Port
+	if err := listener.Close(); err != nil {
+		return "", nil, err
+	}
+	stopRedis, err := startProcessGroup(exec.CommandContext(ctx, "redis-server", "--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", dir,
+		"--save", "", "--appendonly", "yes", "--appendfsync", "always"))
+	if err != nil {
+		return "", nil, err
+	}
+	starting, cancel := context.WithTimeout(ctx, startLimit)
+	defer cancel()
+	if err := chaos.Until(starting, "Redis to listen", func() bool {
+		c, err := new(net.Dialer).DialContext(starting, "tcp", address)
+		return err == nil && c.Close() == nil
+	}); err != nil {
+		stopRedis()
+		return "", nil, err
+	}
+	return "SHOP_REDIS=redis://" + address, stopRedis, nil
 }
 
 // startProcessGroup starts a program in its own process group, and returns a function that kills the group.

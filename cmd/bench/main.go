@@ -75,7 +75,7 @@ func parse(args []string) (options, error) {
 	f.DurationVar(&o.each, "for", 5*time.Second, "duration of each load")
 	f.StringVar(&rates, "rates", "500,2000", "`calls` per second for the open loops")
 	f.IntVar(&o.inFlight, "inflight", 0, "measure only with this number of `calls` in flight")
-	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, 'at rest', 'actors and durable', 'actor costs', 'Go functions', 'another module', expressions, 'Kafka source', replay, 'steps and items', 'stored maps', celery, 'Celery costs', environment, 'blob array', 'blob file', fleet, tunnel, finished, neighbours, burst, 'pinned async', 'echo, one stream', 'workflows of three steps', 'watched map', 'continuous backup', 'Python program', 'Python client', 'Python options', 'Python spellings', 'Python memory', 'Python editions', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, 'six servers', backlog, plug, flowcli, commit, 'agent chat'")
+	f.StringVar(&only, "only", "", "measure only what matches this `pattern`: disk, raft, pipe, idle, buffered, 'at rest', 'actors and durable', 'actor costs', 'Go functions', 'another module', expressions, 'Kafka source', replay, 'steps and items', 'stored maps', celery, 'Celery costs', environment, 'blob array', 'blob file', fleet, tunnel, external, finished, neighbours, burst, 'pinned async', 'echo, one stream', 'workflows of three steps', 'watched map', 'continuous backup', 'Python program', 'Python client', 'Python options', 'Python spellings', 'Python memory', 'Python editions', 'python, (unary|callers|batches)', 'open loop', payload, overload, 'power loss', sockets, partitions, 'six servers', backlog, plug, flowcli, commit, 'agent chat'")
 	f.IntVar(&o.buffered, "buffered", 1_000_000, "number of queued calls when measuring memory and restart time")
 	f.IntVar(&o.actors, "actors", 0, "number of idle actors for 'at rest' to compare with the -buffered calls, e.g. 10000000")
 	f.IntVar(&o.sleepers, "suspended", 0, "number of suspended durable calls for 'at rest' to compare with the -buffered calls, e.g. 1000000")
@@ -222,7 +222,7 @@ func run(ctx context.Context, o options, to io.Writer) (err error) {
 		return pairs(ctx, o, dir, to)
 	}
 	r := newReport(ctx)
-	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonCallers, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, pythonTyped, neighbours, watchedMap, continuousBackup, namedSchedules, burst, pinnedCalls, durableLoads, actorCosts, goFunctions, otherModule, expressionLoads, kafkaSource, replay, stepLoads, storedMaps, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, tunnelLoads, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, sixServers, backlog, agentChat} {
+	for _, measure := range []func(context.Context, options, string, *Report) error{yardsticks, networks, pythonClient, pythonCallers, pythonOptions, pythonSpellings, pythonMemory, pythonEditions, pythonTyped, neighbours, watchedMap, continuousBackup, namedSchedules, burst, pinnedCalls, durableLoads, actorCosts, goFunctions, otherModule, expressionLoads, kafkaSource, replay, stepLoads, storedMaps, celeryLoads, celeryCosts, coldEnvironments, blobLoads, idleFleet, tunnelLoads, externalLoads, waiting, atRest, finished, overload, powerLoss, moreSockets, morePartitions, sixServers, backlog, agentChat} {
 		if err := measure(ctx, o, dir, r); err != nil {
 			return err
 		}

@@ -39,7 +39,7 @@ func tunnelLoads(ctx context.Context, o options, dir string, r *Report) error {
 	}
 	for _, s := range sockets[:2] {
 		for _, inFlight := range []int{1, 256} {
-			ratio, err := w.tunnelRatio(ctx, o, s.socket, inFlight)
+			ratio, err := w.rateRatio(ctx, o, [2]string{s.socket + ".direct", s.socket + ".tunnel"}, inFlight)
 			if err != nil {
 				return err
 			}
@@ -80,14 +80,14 @@ func (w *network) addPool(ctx context.Context, o options, pool *chaos.Network, n
 	return w.makeSocket(ctx, socketEcho+"."+name, "echo", &messages.Processor{BuiltinEcho: true, Concurrency: slots, Scheduler: name, RequestedPartition: 2})
 }
 
-// tunnelRatio returns the median ratio of the two pools' call rates. They alternate going first.
-func (w *network) tunnelRatio(ctx context.Context, o options, socket string, inFlight int) (float64, error) {
-	progress("%s through a tunnel, %d in flight", socket, inFlight)
+// rateRatio returns the median ratio of the second socket's call rate to the first's. They alternate going first.
+func (w *network) rateRatio(ctx context.Context, o options, compared [2]string, inFlight int) (float64, error) {
+	progress("%s, %d in flight", compared[1], inFlight)
 	var ratios []float64
 	for pair := range tunnelPairs {
 		var rates [2]float64
 		for _, i := range []int{pair & 1, 1 - pair&1} {
-			f, err := callers(ctx, w, socket+[]string{".direct", ".tunnel"}[i], inFlight, o.each/2)
+			f, err := callers(ctx, w, compared[i], inFlight, o.each/2)
 			if err != nil {
 				return 0, err
 			}

@@ -265,7 +265,11 @@ func (l *Launcher) Close() error {
 	}
 	l.mu.Unlock()
 	for _, p := range running {
-		p.Kill()
+		if l.config.External != nil { // its shared process outlasts the slots
+			p.Terminate(externalExitGrace)
+		} else {
+			p.Kill()
+		}
 	}
 	for _, p := range running {
 		<-p.Ended()

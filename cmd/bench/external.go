@@ -1,0 +1,173 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/elasticcode/flow/internal/testports"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/chaos"
+)
+
+const externalStarts = 3
+
+// externalApp has the same function as the module of the other loads.
+const externalApp = `from elasticcode import task
+from ` + module + ` import ` + function + ` as work
+
+work.__module__ = __name__
+work = task(name="` + socketPython + `.external")(work)
+`
+
+// externalLoads compares the start of an external node with that of celery worker, and its call rate
+// with that of a worker node that builds from git.
+func externalLoads(ctx context.Context, o options, dir string, r *Report) error {
+	if o.only.String() == "" || !o.wants("external") {
+		return nil
+	}
+	w, err := startNetwork(ctx, o, filepath.Join(dir, "external"), 1)
+	if err != nil {
+		return err
+	}
+	defer w.Close()
+	if err := w.externalStart(ctx, o, r); err != nil {
+		return err
+	}
+	return w.externalRate(ctx, o, r)
+}
+
+// startExternal starts an external node in a directory, and waits until it is ready.
+func (w *network) startExternal(ctx context.Context, o options, processor, workers, dir string, args ...string) (pid int, stop func(), err error) {
+	port, noPort := testports.Reserve("127.0.0.1")
+	program, noProgram := filepath.Abs(filepath.Join(o.bin, "node"))
+	token, noToken := w.CLI(ctx, w.Nodes[0].Address(), nil, "add", "join-token", fmt.Sprint(processor, port), "--processor", processor)
+	updated, notUpdated := w.CLI(ctx, w.Nodes[0].Address(), nil, "update", "processor", processor, "-w", workers)
+	if err := errors.Join(noPort, noProgram, noToken, notUpdated); err != nil || token.Code+updated.Code != 0 {
+		return 0, nil, fmt.Errorf("create processor %s: %v %s%s", processor, err, token.Stderr, updated.Stderr)
+	}
+	c := exec.CommandContext(ctx, program, append([]string{"worker", fmt.Sprint("--port=", port)}, args...)...)
+	c.Dir, c.Env = dir, append(os.Environ(), "FLOW_API=http://"+w.Nodes[0].Address(), "FLOW_WORKER_TOKEN="+token.Stdout, "PYTHONDONTWRITEBYTECODE=1")
+	if err := c.Start(); err != nil {
+		return 0, nil, err
+	}
+	stop = func() {
+		_ = c.Process.Signal(syscall.SIGTERM) // it may have exited
+		_ = c.Wait()                          // the measurement is complete
+	}
+	starting, cancel := context.WithTimeout(ctx, startLimit)
+	defer cancel()
+	if err := chaos.Until(starting, "the external node to serve", func() bool {
+		found, _ := w.clients[0].Get(starting, messages.Kind_KIND_PROCESSOR, processor) // an error is retried
+		return found.GetObject().GetStatus() == "running"
+	}); err != nil {
+		stop()
+		return 0, nil, err
+	}
+	return c.Process.Pid, stop, nil
+}
+
+// externalStart measures the CPU time from the start of one Celery worker to its first result.
+func (w *network) externalStart(ctx context.Context, o options, r *Report) error {
+	celery, err := chaos.FindCelery(o.bin)
+	if err != nil {
+		return err
+	}
+	redis, stopRedis, err := startRedis(ctx, filepath.Join(w.dir, "redis"))
+	if err != nil {
+		return err
+	}
+	defer stopRedis()
+	measure := func(pid int, stop func(), broker string) (seconds, memory float64, err error) {
+		defer stop()
+		c := exec.CommandContext(ctx, celery.Python, "-Bc", "import shop; assert shop.double.delay(21).get(120) == 42")
+		c.Env = append(os.Environ(), "PYTHONPATH="+o.sdk+":"+celeryCode, broker)
+		if out, err := c.CombinedOutput(); err != nil {
+			return 0, 0, fmt.Errorf("%w: %s", err, out)
+		}
+		seconds, memory = treeUsage(pid)
+		return seconds, memory, nil
+	}
+	var ratios, memories []float64
+	for range externalStarts {
+		worker := exec.CommandContext(ctx, celery.Python, "-B", "-m", "celery", "-A", "shop", "worker", "-c", "1")
+		worker.Dir, worker.Env = celeryCode, append(os.Environ(), redis)
+		stop, err := startProcessGroup(worker)
+		if err != nil {
+			return err
+		}
+		baseline, _, err := measure(worker.Process.Pid, stop, redis)
+		if err != nil {
+			return err
+		}
+		pid, stop, err := w.startExternal(ctx, o, "shop", "1", celeryCode, "--celery=shop", "--cpus=1", "--python="+celery.Python)
+		if err != nil {
+			return err
+		}
+		seconds, memory, err := measure(pid, stop, w.celeryBroker())
+		if err != nil {
+			return err
+		}
+		progress("CPU time to the first result: external node %.2f s, celery worker %.2f s", seconds, baseline)
+		ratios, memories = append(ratios, seconds/baseline), append(memories, memory)
+	}
+	slices.Sort(ratios)
+	r.addResource(1, "CPU time to the first result, external node / celery worker (target 100%)", 100*ratios[len(ratios)/2], "%")
+	r.addResource(1, "private memory of an external node beside one worker (target 25 MiB)", slices.Max(memories), "MiB")
+	return nil
+}
+
+// treeUsage returns the CPU seconds of a process and its descendants, including those that have exited.
+// It also returns the anonymous memory of those that are not Python, in MiB. See proc_pid_stat(5).
+func treeUsage(pid int) (seconds, memory float64) {
+	if fields, _ := statOf(pid); len(fields) >= 15 {
+		for _, field := range fields[11:15] {
+			ticks, _ := strconv.ParseFloat(field, 64) // the kernel writes numbers
+			seconds += ticks / 100
+		}
+	}
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // it may have exited
+	if _, rest, found := strings.Cut(string(status), "RssAnon:"); found && !strings.HasPrefix(string(status), "Name:\tpython") {
+		kib, _ := strconv.ParseFloat(strings.Fields(rest)[0], 64)
+		memory = kib / 1024
+	}
+	entries, _ := os.ReadDir("/proc")
+	for _, entry := range entries {
+		if child, err := strconv.Atoi(entry.Name()); err == nil && chaos.Parent(child) == pid {
+			s, m := treeUsage(child)
+			seconds, memory = seconds+s, memory+m
+		}
+	}
+	return seconds, memory
+}
+
+func (w *network) externalRate(ctx context.Context, o options, r *Report) error {
+	pool := &chaos.Network{Bin: o.bin, Dir: w.dir}
+	defer pool.Close()
+	if err := w.addPool(ctx, o, pool, "git", "http://"+w.Nodes[0].Address()); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(repositoryIn(w.dir), "plain.py"), []byte(externalApp), 0o644); err != nil {
+		return err
+	}
+	_, stop, err := w.startExternal(ctx, o, "plain", fmt.Sprint(slots), repositoryIn(w.dir), "--app=plain", fmt.Sprint("--cpus=", 2*slots))
+	if err != nil {
+		return err
+	}
+	defer stop()
+	for _, inFlight := range []int{1, 256} {
+		ratio, err := w.rateRatio(ctx, o, [2]string{socketPython + ".git", socketPython + ".external"}, inFlight)
+		if err != nil {
+			return err
+		}
+		r.addResource(1, fmt.Sprintf("%d in flight, call rate of an external node / a worker node with git (target 95%%)", inFlight), 100*ratio, "%")
+	}
+	return nil
+}
