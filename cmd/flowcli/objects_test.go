@@ -184,6 +184,7 @@ func TestUpdateSendsOnlyWhatIsGiven(t *testing.T) {
 	complains(t, s.run("update", "processor", "proc1"), 2, "nothing to change", "flowcli spawn -n proc1")
 	complains(t, s.run("update", "queue", "nowhere", "--durable", "false"), 3, "nowhere")
 	complains(t, s.run("update", "socket", "x", "-t", "other"), 2, "no such flag")
+	complains(t, s.run("worker", "--app", "shop"), 2, "flow-node worker")
 }
 
 func TestDelete(t *testing.T) {

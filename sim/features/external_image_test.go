@@ -86,7 +86,9 @@ func (c *appContainer) read(name string) string {
 	return strings.TrimSpace(string(text))
 }
 
-func (c *appContainer) touch(name string) { c.Must(os.WriteFile(filepath.Join(c.volume, name), nil, 0o644)) }
+func (c *appContainer) touch(name string) {
+	c.Must(os.WriteFile(filepath.Join(c.volume, name), nil, 0o644))
+}
 
 func (c *appContainer) hasExited() bool {
 	select {
@@ -117,7 +119,10 @@ func (c *appContainer) responds(path string, status int) *appContainer {
 	return c
 }
 
-func (c *appContainer) ready() *appContainer { c.T.Helper(); return c.responds("/readyz", http.StatusOK) }
+func (c *appContainer) ready() *appContainer {
+	c.T.Helper()
+	return c.responds("/readyz", http.StatusOK)
+}
 
 func (c *appContainer) prints(text string) {
 	c.T.Helper()

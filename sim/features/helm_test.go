@@ -59,6 +59,7 @@ type podSpec struct {
 				Field struct {
 					Path string `yaml:"fieldPath"`
 				} `yaml:"fieldRef"`
+				Secret struct{ Name, Key string } `yaml:"secretKeyRef"`
 			} `yaml:"valueFrom"`
 		}
 		Mounts []struct {
@@ -175,11 +176,14 @@ func (r *helmRelease) command(ctx context.Context, pod string, spec podSpec) *ex
 			args = append(args, local.Replace(arg))
 		}
 	}
+	if args[0] == "flow-node" {
+		args[0] = filepath.Join(r.dir, args[0])
+	}
 	if pod == "setup" { // it is not a node
 		env = nil
 	}
 	for _, v := range container.Env {
-		env = append(env, v.Name+"="+local.Replace(v.Value)+map[string]string{"metadata.name": pod, "status.podIP": loopback}[v.From.Field.Path])
+		env = append(env, v.Name+"="+local.Replace(v.Value)+map[string]string{"metadata.name": pod, "status.podIP": loopback}[v.From.Field.Path]+r.secret(v.From.Secret.Name)[v.From.Secret.Key])
 	}
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = append(env, "HOME="+root, "XDG_RUNTIME_DIR="+root, "PATH="+r.dir+":"+os.Getenv("PATH"))

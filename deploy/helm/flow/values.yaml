@@ -52,6 +52,16 @@ service:
 
 # Each pool is a Deployment of worker nodes, and a scheduler with the same name. A pool can override
 # any key of poolDefaults.
+#
+# A pool with the key `external` instead runs the app in your own image, and has no scheduler.
+# See docs/guides/external-nodes.md.
+#   shop:
+#     external:
+#       image: registry.example.com/shop:1.4.0  # it needs flow-node in its PATH
+#       args: [--celery, shop]                  # of flow-node worker
+#       processor: shop                         # default: the pool's name
+#       runAsUser: 1000                         # default: 10001
+#       envFrom: [{secretRef: {name: shop}}]
 pools:
   default: {}
 

@@ -33,6 +33,15 @@
 {{- end }}
 {{- range $name, $pool := include "flow.pools" . | fromYaml }}
   {{- include "flow.checkLength" (list "volume" (printf "join-%s" $name) 63) }}
+  {{- if and $pool.restricted $pool.external }}
+    {{- fail (printf "pools.%s.restricted has no effect with external, because such a pool has no scheduler; its token is already limited to one processor" $name) }}
+  {{- end }}
+  {{- $processor := ternary "" (($pool.external).processor | default $name) (empty $pool.external) }}
+  {{- with (lookup "apps/v1" "Deployment" $.Release.Namespace (printf "%s-pool-%s" $.Release.Name $name)).metadata }}
+    {{- if ne $processor (dig "annotations" "flow/processor" "" .) }}
+      {{- fail (printf "cannot add or remove pools.%s.external or change its processor, because the pool's token is already registered; use a pool with another name" $name) }}
+    {{- end }}
+  {{- end }}
   {{- if and $pool.restricted $.Values.joinURL }}
     {{- fail (printf "pools.%s.restricted has no effect with joinURL, because this release does not configure the network; run `flowcli update scheduler %s --restricted` instead" $name $name) }}
   {{- end }}

@@ -12,6 +12,9 @@ kind: Deployment
 metadata:
   name: {{ $fullName }}
   labels: {{- include "flow.labels" $ | nindent 4 }}
+  {{- with $pool.external }}
+  annotations: {flow/processor: {{ .processor | default $name | quote }}}
+  {{- end }}
 spec:
   {{- if not (int $pool.maxReplicas) }}
   replicas: {{ int $pool.replicas }}
@@ -35,12 +38,20 @@ spec:
       tolerations: {{ toJson $pool.tolerations }}
       containers:
         - name: node
+          {{- with $pool.external }}
+          {{- include "flow.externalContainer" (dict "root" $ "external" .) | nindent 10 }}
+          {{- else }}
           {{- include "flow.container" $ | nindent 10 }}
+          {{- end }}
           {{- include "flow.ports" "HTTP" | nindent 10 }}
           env:
             {{- include "flow.nodeEnv" $ | nindent 12 }}
+            {{- with $pool.external }}
+            {{- include "flow.externalEnv" (dict "root" $ "external" . "name" $name) | nindent 12 }}
+            {{- else }}
             - {name: FLOW_ROLE, value: worker}
             - {name: FLOW_JOIN_TOKEN, value: /etc/flow/token}
+            {{- end }}
             - {name: FLOW_CPUS, value: {{ int $pool.cpus | quote }}}
             - {name: FLOW_MEMORY, value: {{ int $pool.memoryMiB }}MiB}
             - {name: FLOW_STOP_GRACE, value: {{ int $pool.stopGraceSeconds }}s}
@@ -56,12 +67,18 @@ spec:
             requests: {cpu: {{ int $pool.cpus | quote }}, memory: {{ int $pool.memoryMiB }}Mi}
             limits: {{ toJson $pool.limits }}
           volumeMounts:
+            {{- if $pool.external }}
+            - {name: data, mountPath: /tmp}
+            {{- else }}
             - {name: data, mountPath: /var/lib/flow}
             - {name: token, mountPath: /etc/flow, readOnly: true}
+            {{- end }}
             {{- include "flow.items" $pool.extraVolumeMounts | indent 12 }}
       volumes:
         - {name: data, emptyDir: {}}
+        {{- if not $pool.external }}
         - name: token
           secret: {secretName: {{ $.Release.Name }}-join-{{ $name }}, defaultMode: 0440}
+        {{- end }}
         {{- include "flow.items" $pool.extraVolumes | indent 8 }}
 {{- end }}

@@ -20,13 +20,20 @@ spec:
           until flow-node token --data /etc/flow/network --user helm --save-authority authority.pem >token; do sleep 2; done
           flowcli login "$FLOW_API" --with-token --authority authority.pem <token
           exists() { flowcli "$1" show "$2" >/dev/null 2>&1; }
+          {{- $schedulers := list }}
           {{- range $name, $pool := include "flow.pools" . | fromYaml }}
+          {{- with $pool.external }}
+          name="{{ $name }}-{{ .processor | default $name }}-$(sha256sum </etc/flow/join/{{ $name }}/token | cut -c1-8)"
+          exists join-token "$name" || flowcli add join-token "$name" --processor {{ .processor | default $name }} --from-file /etc/flow/join/{{ $name }}/token
+          {{- else }}
+          {{- $schedulers = append $schedulers $name }}
+          {{- end }}
           {{- if $pool.restricted }}
           if exists scheduler {{ $name }}; then verb=update; else verb=add; fi
           flowcli $verb scheduler {{ $name }} --restricted
           {{- end }}
           {{- end }}
-          for pool in {{ keys .Values.pools | sortAlpha | join " " }}; do
+          for pool in {{ join " " $schedulers }}; do
             exists scheduler "$pool" || flowcli add scheduler "$pool"
             # The name includes a hash of the token, so that a replaced token is registered too.
             name="$pool-$(sha256sum </etc/flow/join/"$pool"/token | cut -c1-8)"
