@@ -64,7 +64,7 @@ func (a *agent) sendReport(c actor.Context) {
 	if r.last != nil && proto.Equal(r.last, m) {
 		return
 	}
-	if r.last != nil && a.system.Node.IsWorker() && slices.EqualFunc(r.last.Deployments, m.Deployments, sameDeployment) {
+	if r.last != nil && a.system.Node.IsWorker() && m.VersionManifest == nil && slices.EqualFunc(r.last.Deployments, m.Deployments, sameDeployment) {
 		if r.holding {
 			return
 		}
@@ -125,6 +125,9 @@ func (a *agent) describe(now *Assignments) *messages.Report {
 	}
 	for _, o := range now.Standby {
 		served[spares(o.Id)] = &Assignment{Processor: o}
+		if p, e := o.GetProcessor(), a.builds.known[environmentOf(o)]; p.RunsExternally() && e != nil && e.manifest.GetRevision() != p.ManifestRevision {
+			m.VersionManifest = e.manifest
+		}
 	}
 	for key, p := range a.slots {
 		if d := served[key.deployment]; d != nil && p.status.ready && p.status.pid != 0 {
@@ -188,7 +191,9 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 		r.Status = "starting"
 	}
 	a.describeNext(r, d.Next)
-	a.describeApp(r, d)
+	if !p.RunsExternally() {
+		a.describeApp(r, d)
+	}
 	return r
 }
 

@@ -4,7 +4,7 @@
 //
 // A server trusts two facts about a worker node, and takes both from its certificate: the node's ID
 // and its join token. The token is bound to one scheduler. The processors of that scheduler are the
-// node's pool.
+// node's pool. The token of an external node is bound to one processor instead.
 package allowlist
 
 import (

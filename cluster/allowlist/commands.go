@@ -92,8 +92,12 @@ func (l *List) checkGrant(ctx context.Context, from peer.Worker, group messages.
 				return deny("grant", "processor %.100s is not in this node's scheduler", m.Processor)
 			}
 			// A node outside the model would take calls without being listed or counted.
-			if _, known := model.Get(view, messages.Kind_KIND_NODE, string(from.Node)); !known && m.Window > 0 {
+			node, known := model.Get(view, messages.Kind_KIND_NODE, string(from.Node))
+			if !known && m.Window > 0 {
 				return messages.Errorf(messages.Unavailable, "grant", string(from.Node), "the worker node cannot receive calls until it has finished registering; try again shortly")
+			}
+			if version := node.GetNode().GetExternal().GetVersion(); m.Window > 0 && m.Commit != version && (version != "" || messages.IsVersion(m.Commit)) {
+				return deny("grant", "this node does not run %s", m.Commit)
 			}
 			return nil
 		})

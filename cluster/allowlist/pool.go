@@ -15,11 +15,15 @@ import (
 // Pool is the set of processors that a worker node may run.
 type Pool struct {
 	scheduler string // name
+	external  string // for an external node, the ID of its only processor
 }
 
 // Has reports whether a processor, which may be nil, is in the pool.
 func (p Pool) Has(processor *messages.Object) bool {
-	return processor != nil && model.SchedulerOf(processor) == p.scheduler
+	if p.external != "" {
+		return processor.GetId() == p.external
+	}
+	return processor != nil && model.SchedulerOf(processor) == p.scheduler && !processor.GetProcessor().RunsExternally()
 }
 
 func (p Pool) hasID(view kv.View, processor string) bool {
@@ -38,7 +42,7 @@ func (l *List) PoolOf(view kv.View, w peer.Worker) (Pool, error) {
 		// the default scheduler until an admin moves it.
 		node, _ := model.Get(view, messages.Kind_KIND_NODE, string(w.Node))
 		scheduler, _ := model.Get(view, messages.Kind_KIND_SCHEDULER, node.GetNode().GetScheduler())
-		return Pool{scheduler: cmp.Or(scheduler.GetName(), model.DefaultScheduler)}, nil
+		return Pool{scheduler: cmp.Or(scheduler.GetName(), model.DefaultScheduler), external: node.GetNode().GetExternal().GetProcessor()}, nil
 	}
 	o, ok := model.Get(view, messages.Kind_KIND_JOIN_TOKEN, w.Token)
 	if !ok {
@@ -49,7 +53,7 @@ func (l *List) PoolOf(view kv.View, w peer.Worker) (Pool, error) {
 		return Pool{}, deny("admit worker node", "the node's join token has expired")
 	}
 	scheduler, _ := model.Get(view, messages.Kind_KIND_SCHEDULER, token.Scheduler)
-	return Pool{scheduler: scheduler.GetName()}, nil
+	return Pool{scheduler: scheduler.GetName(), external: token.Processor}, nil
 }
 
 // withPool calls f with the model and a worker node's pool.
@@ -72,6 +76,12 @@ func (l *List) admit(w peer.Worker) error {
 func (l *List) Runs(view kv.View, w peer.Worker, processor *messages.Object) bool {
 	pool, err := l.PoolOf(view, w)
 	return err == nil && pool.Has(processor)
+}
+
+// IsExternal reports whether a worker node is an external node, or may be one.
+func (l *List) IsExternal(view kv.View, w peer.Worker) bool {
+	pool, err := l.PoolOf(view, w)
+	return err != nil || pool.external != ""
 }
 
 // latest runs a check, and repeats it with the latest state of a group before it returns a denial.

@@ -26,11 +26,15 @@ func (l *List) checkReport(from peer.Worker, m *messages.Report) error {
 		return deny("report", "a worker node can report only on itself")
 	}
 	truncateReport(m)
+	manifests := []*messages.Manifest{m.VersionManifest}
 	for _, d := range m.Deployments {
-		if d.Manifest == nil {
+		manifests = append(manifests, d.Manifest)
+	}
+	for _, manifest := range manifests {
+		if manifest == nil {
 			continue
 		}
-		if err := l.config.Server.CheckManifest(d.Manifest); err != nil {
+		if err := l.config.Server.CheckManifest(manifest); err != nil {
 			return deny("report", "%v", err)
 		}
 	}

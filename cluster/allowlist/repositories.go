@@ -17,7 +17,7 @@ func (l *List) repository(ctx context.Context, from peer.Worker, q *messages.Rea
 	}
 	var response *messages.ReadRepositoryResponse
 	err := l.withPool(from, func(view kv.View, pool Pool) (err error) {
-		if !slices.ContainsFunc(pool.processors(view), func(o *messages.Object) bool { return model.UsesRepository(o, q.Repository) }) {
+		if pool.external != "" || !slices.ContainsFunc(pool.processors(view), func(o *messages.Object) bool { return model.UsesRepository(o, q.Repository) }) {
 			return deny("read repository", "no processor of this node's scheduler uses the repository %s%.80s", messages.StoredPrefix, q.Repository)
 		}
 		response, err = model.ReadRepository(view, q)

@@ -32,7 +32,7 @@ func (l *List) query(ctx context.Context, from peer.Worker, q *messages.QueryReq
 	case *messages.QueryRequest_Pins:
 		err := l.latest(ctx, messages.Meta, func() error {
 			return l.withPool(from, func(view kv.View, pool Pool) error {
-				if processor := q.GetPins().GetProcessor(); !pool.hasID(view, processor) {
+				if processor := q.GetPins().GetProcessor(); pool.external != "" || !pool.hasID(view, processor) { // pins name repositories
 					return deny("list pinned code", "processor %.100q is not in this node's scheduler", processor)
 				}
 				return nil
@@ -119,7 +119,7 @@ func (l *List) announce(ctx context.Context, from peer.Worker, q *messages.NodeI
 	return nil, l.config.Server.Announce(ctx, &messages.NodeInfo{
 		Id: string(from.Node), Role: messages.RoleWorker, JoinToken: from.Token,
 		Name: q.Name, AnyName: q.AnyName, Boot: q.Boot, Hostname: q.Hostname, Pid: q.Pid, ApiAddress: q.ApiAddress, PeerAddress: q.PeerAddress,
-		Version: q.Version, FeatureLevel: q.FeatureLevel, Isolation: q.Isolation, Labels: q.Labels, Zone: q.Zone, Resources: q.Resources,
+		Version: q.Version, FeatureLevel: q.FeatureLevel, Isolation: q.Isolation, Labels: q.Labels, Zone: q.Zone, Resources: q.Resources, External: q.External,
 		Cpus: q.Cpus, Cpuload: q.Cpuload, Memsize: q.Memsize, Freemem: q.Freemem, Memused: q.Memused, Disksize: q.Disksize, Diskusage: q.Diskusage,
 	})
 }
@@ -143,6 +143,9 @@ func (l *List) credential(ctx context.Context, from peer.Worker, q *messages.Wor
 	err := l.withPool(from, func(view kv.View, pool Pool) error {
 		repositories := model.Repositories(view)
 		for _, o := range pool.processors(view) {
+			if pool.external != "" {
+				o = model.WithoutBuild(o)
+			}
 			if l.uses(view, o, repositories, q) {
 				if name := q.GetSecretId(); name != "" {
 					secret, _ := model.Get(view, messages.Kind_KIND_SECRET, name)
@@ -179,7 +182,7 @@ func (l *List) uses(view kv.View, o *messages.Object, repositories []*messages.R
 	case *messages.WorkerCredentialRequest_SecretId:
 		return c.SecretId != "" && slices.Contains(model.SecretsOf(view, o), c.SecretId)
 	case *messages.WorkerCredentialRequest_Address:
-		return model.NamedProcessor(c.Address) == o.Id
+		return len(own) > 0 && model.NamedProcessor(c.Address) == o.Id
 	case *messages.WorkerCredentialRequest_Sealed:
 		// A pinned call may have older credentials than its processor, so only the host is compared.
 		// The node must also know the ciphertext, which it gets only in its view and in its calls.

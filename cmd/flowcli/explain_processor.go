@@ -59,6 +59,7 @@ type diagnosis struct {
 	cause     string             // why it has no slots, or update_failed
 	placed    []*messages.Object // its deployments
 	canary    *messages.CanaryCounts
+	versions  []*messages.VersionStatus
 	at        *activity
 	now       *processorActivity
 	why       *messages.Explanation // why the oldest call is waiting; nil if no call is
@@ -81,7 +82,7 @@ func (c *cli) diagnosisOf(ctx context.Context, net *client.Client, name string) 
 	if err != nil {
 		return nil, err
 	}
-	s := &diagnosis{say: c.say, processor: found.Object, cause: found.Cause, canary: found.Canary}
+	s := &diagnosis{say: c.say, processor: found.Object, cause: found.Cause, canary: found.Canary, versions: found.Versions}
 	for _, o := range found.Related {
 		if o.GetDeployment() != nil {
 			s.placed = append(s.placed, o)
@@ -124,7 +125,7 @@ func (s *diagnosis) usageOn(nodes []*messages.NodeSlots) (r cpuUsage) {
 	p := s.processor.GetProcessor()
 	for _, node := range nodes {
 		here := slices.ContainsFunc(s.placed, func(d *messages.Object) bool { return d.GetDeployment().Hostname == node.Node })
-		if node.Error != "" || !here && (p.Hostname != "" || len(p.Needs) > 0 || p.Scheduler != "") {
+		if node.Error != "" || !here && (p.Hostname != "" || len(p.Needs) > 0 || p.Scheduler != "" || p.External) {
 			continue
 		}
 		r.free += 1000 * int(node.Cpus)
@@ -198,7 +199,7 @@ func (s *diagnosis) lines() (lines [][2]string) {
 			add(s.say("fix", "do"), "%s", other.fix)
 		}
 	}
-	return append(lines, s.rolloutLines()...)
+	return slices.Concat(lines, s.versionLines(), s.rolloutLines())
 }
 
 // warning is a problem that does not stop calls from running.
@@ -308,5 +309,5 @@ func (s *diagnosis) document() document.Object {
 	if s.at.hasSlots {
 		d[6].Value, d[7].Value = s.now.running, workers
 	}
-	return append(d, s.rolloutMembers()...)
+	return slices.Concat(d, s.versionMembers(), s.rolloutMembers())
 }

@@ -18,7 +18,9 @@ it. Otherwise the processor is pinned to the code that it ran before. The curren
 calls until that code has started. Repeating the command changes nothing.
 
 Functions that the earlier code lacks are retired. Their sockets refuse new calls, but are
-not deleted, and actors keep their state.`
+not deleted, and actors keep their state.
+
+On external nodes, the previous version takes over as soon as one of its nodes is ready.`
 	cmd.Example = "flowcli rollback orders"
 	noWait := cmd.Flags().Bool("no-wait", false, "do not wait until the earlier code is running")
 	timeout := &durationValue{bare: second}
@@ -39,6 +41,9 @@ not deleted, and actors keep their state.`
 		after, err := control(cmd.Context(), net, name, "rollback", false)
 		if err != nil {
 			return err
+		}
+		if after.Object.GetProcessor().RunsExternally() {
+			return c.noteVersionRollback(cmd.Context(), net, after)
 		}
 		c.noteRollback(before.Object, after.Object)
 		if o := after.Object; !*noWait && o.RequestedStatus == "running" && o.Enabled {

@@ -139,6 +139,9 @@ flowcli spawn -n proc1`,
 		if s.envFile, err = readEnvFile(*envFile); err != nil {
 			return err
 		}
+		if s.processor.GetProcessor().GetExternal() {
+			return s.pruneExternal(cmd)
+		}
 		if s.processor.GetProcessor().GetApp() != "" {
 			return s.spawnApp(cmd.Context(), flags, timeout, !*noWait)
 		}
@@ -361,6 +364,9 @@ func (s *spawning) makeProcessor(ctx context.Context) error {
 // two people happen to choose must not take one's work from the other.
 func (s *spawning) sameCode(there *messages.Object) error {
 	has, wants := there.GetProcessor(), s.processor.GetProcessor()
+	if has.GetExternal() {
+		return errExternal(there.Name)
+	}
 	if s.replaces || s.sameTarget(has) && withoutUser(has.GetGitrepo()) == withoutUser(wants.Gitrepo) {
 		return nil
 	}

@@ -120,10 +120,7 @@ func (s *spawning) awaitSockets(ctx context.Context, timeout *durationValue, wai
 			return err
 		}
 	}
-	retired := map[string]bool{}
-	_, err := everyObject(ctx, s.net, &messages.ListRequest{Kind: messages.Kind_KIND_TASK, Filter: "processor=" + s.processor.Name}, maxListed, func(o *messages.Object) {
-		retired[o.GetTask().GetFunction()] = o.GetTask().GetRetired()
-	})
+	retired, err := s.retiredFunctions(ctx)
 	if err != nil {
 		return err
 	}
@@ -139,6 +136,15 @@ func (s *spawning) awaitSockets(ctx context.Context, timeout *durationValue, wai
 	}
 	slices.Sort(s.sockets)
 	return err
+}
+
+// retiredFunctions reports for each of the processor's functions whether it is retired.
+func (s *spawning) retiredFunctions(ctx context.Context) (map[string]bool, error) {
+	retired := map[string]bool{}
+	_, err := everyObject(ctx, s.net, &messages.ListRequest{Kind: messages.Kind_KIND_TASK, Filter: "processor=" + s.processor.Name}, maxListed, func(o *messages.Object) {
+		retired[o.GetTask().GetFunction()] = o.GetTask().GetRetired()
+	})
+	return retired, err
 }
 
 // sendIf adds a field to the update of an existing processor. Unchanged fields need no permission.

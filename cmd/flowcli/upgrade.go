@@ -114,6 +114,10 @@ func upgradeChecks(say wording, info *messages.NetworkInfo, now time.Time) []upg
 		level.details = fmt.Sprintf("%d; %d on %s", info.FeatureLevel, least, time.UnixMicro(info.LevelDue).UTC().Format(time.RFC3339))
 		level.fix = say("you can roll back any node until then; to finish now, run: flowcli upgrade finish", "until then each node can go back; flowcli upgrade finish does not wait")
 	}
+	if len(info.OutdatedVersions) > 0 {
+		level.details += "; held back by " + strings.Join(info.OutdatedVersions, ", ")
+		level.fix = "deploy images with the new flow-node, until the current and the previous version have it"
+	}
 	losses := upgradeCheck{what: "losses tolerated", details: fmt.Sprint(info.LossesTolerated)}
 	if info.LossesTolerated < 1 && len(netinfo.Servers(info)) > 1 {
 		losses.fix = say("wait before restarting the next node; flowcli network shows lagging replicas", "wait before the next node is restarted: flowcli network says who lags")

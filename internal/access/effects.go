@@ -41,7 +41,7 @@ func effectsOfNew(o *messages.Object) (needs []Need) {
 			needs = append(needs, need)
 		}
 	case *messages.Object_Processor:
-		if hasAny(o, processorSchedule...) || hasAny(o, "processor.password", "processor.app", "processor.manage_sockets") {
+		if hasAny(o, processorSchedule...) || hasAny(o, "processor.password", "processor.app", "processor.manage_sockets", "processor.external") {
 			needs = append(needs, on(o.Kind, o.Name, RunTask))
 		}
 		needs = slices.Concat(needs, savedSteps(spec.Processor), capacity(nil, spec.Processor))

@@ -16,6 +16,9 @@ type Need struct {
 	Name string
 	Call string
 
+	// OnlyThen means that the need consists only of what Then returns.
+	OnlyThen bool
+
 	// OnProcessor means that the permission is needed on the processor of the call, and not on its socket.
 	OnProcessor bool
 

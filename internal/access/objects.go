@@ -129,6 +129,9 @@ func connectionNeeds(o *messages.Object, set func(field string) bool) (needs []N
 	if o.GetJoinToken() != nil { // a token opens its scheduler's secrets, whatever its name is
 		needs = append(needs, everywhere("ADD_NODE"))
 	}
+	if t := o.GetJoinToken(); t.GetProcessor() != "" {
+		needs = append(needs, deployExternal(t))
+	}
 	if o.GetQuota() != nil { // a quota can limit any processor, whatever the quota's name is
 		needs = append(needs, everywhere(All))
 	}
@@ -176,7 +179,7 @@ func appNeeds(o *messages.Object, set func(field string) bool) (needs []Need) {
 	if p == nil || created && !p.HasManifest() {
 		return nil
 	}
-	if created && p.App == "" {
+	if created && p.App == "" && !p.External {
 		needs = append(needs, moduleSockets(p.AppPrefix, p.Module))
 	} else if set("processor.app_prefix") {
 		needs = append(needs, Need{Any: kinds[messages.Kind_KIND_SOCKET].add, Kind: messages.Kind_KIND_SOCKET, Name: p.AppPrefix + "*"})
@@ -191,6 +194,19 @@ func appNeeds(o *messages.Object, set func(field string) bool) (needs []Need) {
 		needs = append(needs, Need{Any: kinds[messages.Kind_KIND_QUEUE].add, Kind: messages.Kind_KIND_QUEUE, Name: queue}, on(messages.Kind_KIND_QUEUE, queue, "READ_QUEUE"))
 	}
 	return needs
+}
+
+// deployExternal requires the permissions to deploy a join token's processor, because its nodes can.
+func deployExternal(t *messages.JoinToken) Need {
+	const kind = messages.Kind_KIND_PROCESSOR
+	return Need{Kind: kind, Name: t.Processor, OnlyThen: true, Then: func(stored *messages.Object) []Need {
+		if stored != nil {
+			return []Need{on(kind, stored.Name, EditProcessorCode), on(kind, stored.Name, StartProcessor)}
+		}
+		o := &messages.Object{Name: t.Processor, Kind: kind,
+			Spec: &messages.Object_Processor{Processor: &messages.Processor{External: true, Auto: true, Scheduler: t.Scheduler}}}
+		return markNew(add(o), o)
+	}}
 }
 
 // moduleSockets requires the permission for the sockets that the network creates for a single module.
@@ -232,7 +248,7 @@ const (
 
 // codeFields are the processor fields that determine which code runs.
 var codeFields = []string{"gitrepo", "branch", "commit", "gittag", "module", "modulepath", "requirements", "build", "python", "overrides",
-	"app", "app_options", "manage_sockets", "prune", "env", "build_secrets", "container_image", "container_command", "container_version", "use_container"}
+	"app", "app_options", "manage_sockets", "prune", "env", "build_secrets", "container_image", "container_command", "container_version", "use_container", "external"}
 
 // apart is the processor field that isolates its functions from the node.
 const apart = "apart"

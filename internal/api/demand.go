@@ -15,7 +15,7 @@ import (
 // demandPath is followed by the name of a scheduler.
 const demandPath = "/flow.v1/demand/"
 
-// serveDemand serves a scheduler's demand as a flat JSON object, for autoscalers. An autoscaler treats
+// serveDemand serves a scheduler's or a processor's demand as a flat JSON object. An autoscaler treats
 // a missing key as an error, so gpu and each resource named in the query are always present.
 func serveDemand(g *guard.Guard, stored *metrics.Service, mapper *rpc.ErrorMapper) http.HandlerFunc {
 	const procedure = messagesconnect.MetricsGetDemandProcedure
@@ -23,7 +23,9 @@ func serveDemand(g *guard.Guard, stored *metrics.Service, mapper *rpc.ErrorMappe
 	return func(w http.ResponseWriter, r *http.Request) {
 		var amounts map[string]float64
 		err := g.Allow(r.Context(), procedure, &messages.GetDemandRequest{})
-		if err == nil {
+		if name := r.URL.Query().Get("processor"); err == nil && name != "" {
+			amounts, err = stored.ProcessorDemand(r.Context(), name)
+		} else if err == nil {
 			amounts, err = stored.SchedulerDemand(r.Context(), r.PathValue("scheduler"))
 		}
 		if err != nil {

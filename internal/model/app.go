@@ -94,7 +94,7 @@ func (c *change) checkAppUpdate(op string, o *messages.Object, fields []string) 
 		return refusal
 	}
 	before := load(c, o.Kind, o.Id).GetProcessor()
-	if (before.App == "") != (o.GetProcessor().App == "") {
+	if (before.App == "") != (o.GetProcessor().App == "") && !before.External {
 		return messages.Errorf(messages.Conflict, op, o.Name, "a processor that runs a single module cannot be changed to run an app, or vice versa").WithHint("delete the processor, or choose another name")
 	}
 	if !slices.Equal(before.Env, o.GetProcessor().Env) || slices.Contains(fields, buildSecretsField) {
@@ -107,7 +107,7 @@ func (c *change) checkAppUpdate(op string, o *messages.Object, fields []string) 
 // not been applied. reported has already copied the report into the deployment.
 func (c *change) reportedApp(o, processor *messages.Object, r *messages.DeploymentReport) {
 	p, d := processor.GetProcessor(), o.GetDeployment()
-	if !p.HasManifest() || processor.Status == Deleting || FeatureLevel(c) < messages.LevelApps {
+	if !p.HasManifest() || p.RunsExternally() || processor.Status == Deleting || FeatureLevel(c) < messages.LevelApps {
 		return
 	}
 	pending, current := p.Serving != nil, r.GetManifest().GetRevision() == p.AppRevision()
@@ -300,6 +300,7 @@ func (c *change) removePrunedTask(socket *messages.Socket) {
 	}
 	if task := load(c, messages.Kind_KIND_TASK, socket.Task); task.GetTask().GetRetired() && !refers(c, reference{task.Kind, task.Id}, messages.Kind_KIND_SOCKET) {
 		c.removeTask(task)
+		c.dropDeclarations(processor.Id, task.GetTask().Function)
 		c.removeEmptyClass(processor, task.GetTask())
 	}
 }

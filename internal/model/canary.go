@@ -68,7 +68,7 @@ func (c *change) planCanary(op string, old, fresh *messages.Object, m *messages.
 	changed := !sameCode(c.sealedLike(codeOf(before), after), codeOf(after))
 	after.RolledBack = after.RolledBack && !changed
 	switch {
-	case changed || rereads(fresh, m) && (state == "" || state == messages.CanaryRejected || m.SkipCanary):
+	case changed || rereads(fresh, m) && !after.RunsExternally() && (state == "" || state == messages.CanaryRejected || m.SkipCanary):
 		if after.CanaryRun = nil; needsCanary(before, after) && !m.SkipCanary {
 			after.CanaryRun = &messages.CanaryRun{State: messages.CanaryWaiting}
 			return c.checkCanary(op, fresh, m.Functions)
@@ -91,25 +91,29 @@ func needsCanary(before, after *messages.Processor) bool {
 
 // checkCanary rejects new functions that cannot run at the same time as the serving ones.
 func (c *change) checkCanary(op string, o *messages.Object, functions []*messages.Function) *messages.Error {
+	if problem := c.canaryProblem(o, functions); problem != "" {
+		return messages.Errorf(messages.Conflict, op, o.Name, "commit %s cannot run as a canary: it %s", shortCommit(o.GetProcessor().ResolvedCommit), problem).
+			WithHint("to deploy it without a canary, run: flowcli spawn -n %s --canary 0", o.Name)
+	}
+	return nil
+}
+
+// canaryProblem returns the reason for checkCanary's rejection, or "".
+func (c *change) canaryProblem(o *messages.Object, functions []*messages.Function) string {
 	serving := ServingFunctions(c, o.Id)
 	for _, f := range functions {
-		problem := ""
 		switch i := slices.IndexFunc(serving, func(g *messages.Function) bool { return g.Name == f.Name }); {
 		case f.Retired:
 		case i < 0 && f.Kind.Method():
-			problem = "adds the actor method " + f.Name + ", and actors stay on the old commit"
+			return "adds the actor method " + f.Name + ", and actors stay on the old commit"
 		case i < 0:
 		case serving[i].Kind != f.Kind:
-			problem = "changes the kind of function " + f.Name
+			return "changes the kind of function " + f.Name
 		case f.Kind.Method() && !slices.EqualFunc(serving[i].Parameters, f.Parameters, sameParameter):
-			problem = "changes the signature of the actor method " + f.Name + ", and actors stay on the old commit"
-		}
-		if problem != "" {
-			return messages.Errorf(messages.Conflict, op, o.Name, "commit %s cannot run as a canary: it %s", shortCommit(o.GetProcessor().ResolvedCommit), problem).
-				WithHint("to deploy it without a canary, run: flowcli spawn -n %s --canary 0", o.Name)
+			return "changes the signature of the actor method " + f.Name + ", and actors stay on the old commit"
 		}
 	}
-	return nil
+	return ""
 }
 
 func sameParameter(a, b *messages.Parameter) bool {
@@ -153,6 +157,12 @@ func (c *change) startCanary(o *messages.Object) {
 	} else if c.checkFunctions(updating, o, next.Functions) != nil {
 		return // processorStatus reports it
 	}
+	c.routeCanary(o, next)
+}
+
+// routeCanary gives a processor's requested code its share of the runs.
+func (c *change) routeCanary(o *messages.Object, next *messages.Manifest) {
+	p := o.GetProcessor()
 	serving := functionNames(ServingFunctions(c, o.Id))
 	added := slices.DeleteFunc(slices.Clone(next.Functions), func(f *messages.Function) bool { return f.Retired || slices.Contains(serving, f.Name) })
 	route := &messages.CanaryRoute{Id: c.index, Code: codeOf(p), Added: functionNames(added)}
@@ -228,6 +238,11 @@ func (c *change) decideCanary(m *messages.DecideCanary) *messages.Error {
 	case p.Lock == "":
 		run.State = messages.CanaryPassed
 	}
+	if p.RunsExternally() { // the slots move with the version
+		c.save(o)
+		c.place()
+		return nil
+	}
 	c.settle(o)
 	return nil
 }
@@ -297,6 +312,9 @@ func canaryProgress(p *messages.Processor) string {
 	switch run := p.CanaryRun; run.GetState() {
 	case messages.CanaryRunning:
 		share, _, _ := messages.ParseCanary(p.Canary)
+		if p.RunsExternally() {
+			return fmt.Sprintf("update to version %s is a canary with %d%% of the runs; version %s runs the rest", next, share, old)
+		}
 		return fmt.Sprintf("update to commit %s is a canary with %d%% of the runs; commit %s runs the rest", next, share, old)
 	case messages.CanaryRejected:
 		return fmt.Sprintf("update to commit %s was rejected as a canary; commit %s is still running:\n%s", next, old, run.Reason)

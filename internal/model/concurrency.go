@@ -73,7 +73,7 @@ func (c *change) chooseConcurrency(p *messages.Processor, functions []*messages.
 	}
 	unset := p.Concurrency == 0 && !p.Auto
 	p.ConcurrencyPending, p.Target = unset && (p.App != "" || p.ManageSockets && !anyExpectsConcurrency(functions)), 0
-	if p.Auto = p.Auto || unset && anyExpectsConcurrency(functions); p.Auto && p.Concurrency == 0 {
+	if p.Auto = p.Auto || unset && (p.External || anyExpectsConcurrency(functions)); p.Auto && p.Concurrency == 0 {
 		p.Concurrency = MaxConcurrency
 	}
 	boundTarget(p)

@@ -110,6 +110,7 @@ func (c *change) deleteProcessor(o *messages.Object) {
 	o.Status, o.RequestedStatus, o.Message = Deleting, Stopped, ""
 	o.GetProcessor().Shortfall, o.GetProcessor().Serving = 0, nil
 	c.dropUpdate(o)
+	c.deleteExternal(o)
 	c.dropRecord(path(previousCodes, o.Id))
 	if o.GetProcessor().HasManifest() {
 		c.Delete(declaredKey(o.Id))

@@ -40,6 +40,11 @@ func (f fitter) host(node *messages.Object) placement.Host {
 	if n.Role == messages.RoleServer {
 		h.Scheduler = "" // no processor fits
 	}
+	if e := n.External; hasLoaded(e) && !e.PinnedOnly {
+		h.Scheduler = versionPool(e.Processor, e.Version)
+	} else if e != nil {
+		h.Scheduler = ""
+	}
 	return h
 }
 
@@ -53,6 +58,9 @@ func (f fitter) want(o *messages.Object) placement.Want {
 		return w
 	}
 	w.Scheduler, w.Strategy, w.Memory = f.schedulers[schedulerName(o)].GetId(), f.strategy(o), p.Memory
+	if p.RunsExternally() {
+		w.Scheduler = versionPool(o.Id, servingCode(p).Commit)
+	}
 	w.Resources = resourcesOf(f.view, o)
 	if p.Prefer != "" {
 		w.Prefer = named(f.view, messages.Kind_KIND_NODE, p.Prefer).GetId()
@@ -103,6 +111,8 @@ func Cause(view kv.View, o *messages.Object) string {
 		return "update_failed"
 	case p.Shortfall < p.RequestedSlots() || IsPaused(view):
 		return ""
+	case p.RunsExternally():
+		return "node_gone"
 	}
 	switch lack, nodes := bestNodes(view, o); {
 	case lack != placement.Fits:
@@ -119,6 +129,9 @@ func Cause(view kv.View, o *messages.Object) string {
 // WhyNoNode returns the reason why no running node meets a processor's requirements, or "" if one
 // does.
 func WhyNoNode(view kv.View, o *messages.Object) string {
+	if o.GetProcessor().RunsExternally() {
+		return whyNoExternalNode(view, o)
+	}
 	if why := labelProblem(view, o); why != "" || !hasSchedulers(view) {
 		return why
 	}

@@ -59,7 +59,7 @@ func isApart(view kv.View, o *messages.Object) bool {
 
 // isolationProblem returns the reason why no node can run an isolated processor, or "" if one can.
 func (c *change) isolationProblem(o *messages.Object) string {
-	if !isApart(c, o) || slices.ContainsFunc(allNodes(c), takesApart) {
+	if !isApart(c, o) || o.GetProcessor().RunsExternally() || slices.ContainsFunc(allNodes(c), takesApart) {
 		return ""
 	}
 	return storedtext.NoIsolation.At(FeatureLevel(c), o.Name)

@@ -31,7 +31,8 @@ func FindJoinToken(view kv.View, fingerprint []byte) *messages.Object {
 	return nil
 }
 
-// checkJoinToken validates a new join token, and replaces its scheduler's name with the ID.
+// checkJoinToken validates a new join token, and replaces the names in it with IDs. It creates the
+// token's processor if that is missing.
 func (c *change) checkJoinToken(op string, o *messages.Object) *messages.Error {
 	t := o.GetJoinToken()
 	t.Value = ""
@@ -48,6 +49,16 @@ func (c *change) checkJoinToken(op string, o *messages.Object) *messages.Error {
 		return messages.Errorf(messages.Conflict, op, o.Name, "duplicate token: the join token %s already has this value", same.Name)
 	case len(all(c, o.Kind)) >= messages.MaxJoinTokens:
 		return messages.Errorf(messages.Exhausted, op, o.Name, "too many join tokens (limit %d)", messages.MaxJoinTokens).WithHint("any number of nodes can share one token")
+	}
+	if t.Processor != "" && hasExternal(c) {
+		processor, refusal := c.externalProcessor(op, t.Processor, o.Id, o.Owner, of.Name)
+		if refusal != nil {
+			return refusal
+		}
+		if of.Name != DefaultScheduler && of.Name != schedulerName(processor) {
+			return messages.Errorf(messages.Conflict, op, o.Name, "processor %s belongs to scheduler %s", processor.Name, schedulerName(processor)).WithHint("omit --scheduler")
+		}
+		t.Processor, of = processor.Id, named(c, messages.Kind_KIND_SCHEDULER, schedulerName(processor))
 	}
 	t.Scheduler = of.Id
 	return nil

@@ -32,6 +32,8 @@ import (
 //	m/previous/ id                 the code that a processor served before
 //	m/canary/ id                   the route of the latest canary of a pending update
 //	m/settings/ id                 socket settings that wait for a pending update
+//	m/versions/ id                 the versions that a processor's external nodes have brought
+//	m/manifests/ id / version      the manifest of such a version
 //	m/y                            the index(8) of the entry before which the log may have credentials in clear
 //	m/ix/d/ id / state(3) name     the id of a deployment of a processor
 //	m/ix/p/ id                     how many slots of a processor are placed: a number(8)
@@ -89,6 +91,12 @@ const (
 	previousCodes  = "m/previous/"
 	canaryRoutes   = "m/canary/"
 	stagedSettings = "m/settings/"
+)
+
+// These keys exist from LevelExternal on.
+const (
+	versionLists     = "m/versions/"
+	versionManifests = "m/manifests/"
 )
 
 // kindOf is the kind that a word stands for.

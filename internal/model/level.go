@@ -32,6 +32,7 @@ func NextFeatureLevel(view kv.View) (level uint32, raise bool) {
 			level = supported
 		}
 	}
+	_, level = OutdatedVersions(view, level)
 	return level, level > FeatureLevel(view)
 }
 

@@ -144,7 +144,7 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 	case *messages.PlaceGroup:
 		return func() *messages.Error { return c.placeGroup(m) }, true
 	case *messages.RaiseFeatureLevel:
-		return func() *messages.Error { return c.raiseLevel(m) }, true
+		return func() *messages.Error { return c.raiseLevelIfSupported(m) }, true
 	}
 	return nil, false
 }

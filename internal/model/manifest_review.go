@@ -16,11 +16,9 @@ import (
 
 // offerManifest applies or stages a reported manifest. It returns why the manifest is rejected, or "".
 func (c *change) offerManifest(processor *messages.Object, m *messages.Manifest) string {
-	if IsRestricted(c, schedulerName(processor)) {
-		var refusal *messages.Error
-		if m, refusal = c.restrictManifest(processor, m); refusal != nil {
-			return reasonOf(refusal)
-		}
+	m, refusal := c.allowedManifest(processor, m)
+	if refusal != nil {
+		return reasonOf(refusal)
 	}
 	staged := stagedManifest(c, processor)
 	switch p := processor.GetProcessor(); {

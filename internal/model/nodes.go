@@ -62,6 +62,9 @@ func (c *change) nodeUp(m *messages.NodeUp) *messages.Error {
 		info = proto.CloneOf(info)
 		info.Name = c.nameFor(info, known)
 	}
+	if _, refusal := c.dryRun().externalCode(op, info, known); refusal != nil {
+		return refusal
+	}
 	if c.isWorker(info) {
 		if refusal := c.admitWorker(op, info, known); refusal != nil {
 			return refusal
@@ -78,7 +81,7 @@ func (c *change) nodeUp(m *messages.NodeUp) *messages.Error {
 			inherited = other.GetNode().Scheduler
 		}
 	}
-	c.reply.Object = c.saveNode(info)
+	c.reply.Object = c.saveNode(c.withExternalCode(op, info, known))
 	if node := c.reply.Object; known == nil && inherited != "" && inherited != node.GetNode().Scheduler {
 		node.GetNode().Scheduler = inherited
 		c.save(node)

@@ -26,6 +26,11 @@ func (c *change) checkNewProcessor(op string, o *messages.Object) *messages.Erro
 	if o.RequestedStatus == "" || o.RequestedStatus == Ready {
 		o.RequestedStatus = Running
 	}
+	if p.External {
+		if refusal := cmp.Or(KnowsExternal(c, op, o.Name), keepCode(op, nil, o)); refusal != nil {
+			return refusal
+		}
+	}
 	if refusal := checkProcessor(op, o); refusal != nil {
 		return refusal
 	}
@@ -73,9 +78,9 @@ func checkProcessor(op string, o *messages.Object) *messages.Error {
 		return messages.Errorf(messages.Invalid, op, o.Name, format, args...)
 	}
 	switch {
-	case !p.BuiltinEcho && p.Gitrepo == "":
+	case !p.BuiltinEcho && !p.External && p.Gitrepo == "":
 		return invalid("a git repository is required").WithHint("set its URL with --gitrepo")
-	case !p.BuiltinEcho && p.Module == "":
+	case !p.BuiltinEcho && !p.External && p.Module == "":
 		return invalid("a module is required").WithHint("set --module to the dotted name of a module in the repository")
 	case p.Concurrency < 1 || p.Concurrency > MaxConcurrency:
 		return invalid("invalid concurrency %d: must be 1 to %d", p.Concurrency, MaxConcurrency)
@@ -189,6 +194,7 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 		configuration.Code.Restarted = 0
 		configuration.Code.Gitrepo = partitionAddress(c, o.Id, p.Gitrepo)
 	}
+	addVersions(c, o, configuration)
 	configuration.RolledBack = o.GetProcessor().RolledBack && !pending && FeatureLevel(c) >= messages.LevelCanaryEvidence
 	if pending && o.Status == Running {
 		configuration.Message = "" // it is about code that no call waits for

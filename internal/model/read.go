@@ -44,7 +44,9 @@ func Assignments(view kv.View, node messages.NodeID) []Assignment {
 	for _, d := range referring(view, reference{messages.Kind_KIND_NODE, string(node)}, messages.Kind_KIND_DEPLOYMENT) {
 		o := load(view, messages.Kind_KIND_PROCESSOR, d.GetDeployment().Processor)
 		a := Assignment{Deployment: d}
-		if serving, pending := Serving(o); pending {
+		if o.GetProcessor().RunsExternally() {
+			a.Processor = asSeenBy(view, load(view, messages.Kind_KIND_NODE, string(node)))
+		} else if serving, pending := Serving(o); pending {
 			a.Processor, a.Next = serving, o
 		} else {
 			a.Processor = o
@@ -60,6 +62,9 @@ func Candidates(view kv.View, node messages.NodeID) []*messages.Object {
 	host := load(view, messages.Kind_KIND_NODE, string(node))
 	if host == nil {
 		return nil
+	}
+	if host.GetNode().External != nil {
+		return slices.DeleteFunc([]*messages.Object{asSeenBy(view, host)}, func(o *messages.Object) bool { return o == nil })
 	}
 	fit, placed := newFitter(view), map[string]bool{}
 	for _, d := range referring(view, reference{host.Kind, host.Id}, messages.Kind_KIND_DEPLOYMENT) {

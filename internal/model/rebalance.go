@@ -16,7 +16,7 @@ import (
 const (
 	// maxSmallNetwork is the number of nodes up to which every node event places slots immediately.
 	maxSmallNetwork = 32
-	// RebalanceEvery is the minimum time between two Rebalance commands.
+	// RebalanceEvery is the minimum time between two Rebalance commands in a large network.
 	RebalanceEvery = 3 * time.Second
 )
 
@@ -28,6 +28,15 @@ func isLarge(view kv.View) bool {
 func RebalanceDue(view kv.View) bool {
 	_, due := view.Get([]byte(rebalanceDue))
 	return due
+}
+
+// RebalancePause returns the time between two Rebalance commands. A small network needs them only to
+// notice that VersionTimeout has passed.
+func RebalancePause(view kv.View) time.Duration {
+	if isLarge(view) {
+		return RebalanceEvery
+	}
+	return time.Second
 }
 
 func (c *change) setRebalanceDue(due bool) {

@@ -20,6 +20,9 @@ func (c *change) report(m *messages.Report) *messages.Error {
 	if node == nil || node.Status != Up || node.GetNode().Boot != m.Boot && !plant.On(plant.OldReport) {
 		return nil
 	}
+	if refusal := c.reportedVersion(node, m.VersionManifest); refusal != nil {
+		return refusal
+	}
 	gaveUp := false
 	for _, deployment := range referring(c, reference{node.Kind, node.Id}, messages.Kind_KIND_DEPLOYMENT) {
 		processor := load(c, messages.Kind_KIND_PROCESSOR, deployment.GetDeployment().Processor)

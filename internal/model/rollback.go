@@ -33,11 +33,15 @@ func (c *change) rollback(m *messages.Rollback) *messages.Error {
 		return refusal
 	}
 	switch p := o.GetProcessor(); {
-	case p.RolledBack:
+	case p.RolledBack && !p.RunsExternally():
 		c.reply.Object = o
 		return nil
 	case p.ResolvedCommit != m.Commit:
 		return messages.Errorf(messages.Conflict, op, o.Name, "commit %s was deployed concurrently", shortCommit(p.ResolvedCommit)).WithHint("check the processor, and retry")
+	case p.RunsExternally():
+		if refusal := c.rollBackVersion(op, o); refusal != nil {
+			return refusal
+		}
 	case p.Serving != nil:
 		c.abandonUpdate(o)
 	default:

@@ -188,6 +188,9 @@ const updating = "update processor"
 
 // shortCommit is a commit's hash as people write it.
 func shortCommit(name string) string {
+	if messages.IsVersion(name) {
+		return name
+	}
 	commit, overrides, pinned := strings.Cut(name, "+")
 	commit = commit[:min(len(commit), 12)]
 	if pinned {

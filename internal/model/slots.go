@@ -52,10 +52,12 @@ func (c *change) place() {
 		}
 	}
 	var wants []placement.Want
+	takeoverWaits := false
 	for _, o := range processors {
+		takeoverWaits = c.chooseVersion(o) || takeoverWaits
 		wants = append(wants, fit.want(o))
 	}
-	c.setRebalanceDue(isLarge(c) && c.stabilize(processors, wants))
+	c.setRebalanceDue(isLarge(c) && c.stabilize(processors, wants) || takeoverWaits)
 	c.chooseStandby(hosts, wants)
 	if paused {
 		hosts = nil
@@ -127,8 +129,10 @@ func (c *change) settle(o *messages.Object) {
 	if o.Status == Deleting {
 		return
 	}
-	c.rollOver(o)
-	c.rejectFailedCanary(o)
+	if !o.GetProcessor().RunsExternally() {
+		c.rollOver(o)
+		c.rejectFailedCanary(o)
+	}
 	o.GetProcessor().Shortfall = int32(wantedSlots(o) - slotsPlaced(c, o))
 	o.Status, o.Message = c.processorStatus(o, sampleDeployments(c, o))
 	c.save(o)

@@ -40,6 +40,9 @@ func (c *change) updateObject(op string, o *messages.Object, m *messages.Update)
 	if refusal := setFields(op, fresh, m); refusal != nil {
 		return refusal
 	}
+	if refusal := c.checkExternalUpdate(op, o, fresh, m.Fields); refusal != nil {
+		return refusal
+	}
 	if fresh.GetProcessor().GetManageSockets() { // its tasks follow its manifest
 		m = proto.CloneOf(m)
 		m.Functions = nil

@@ -87,7 +87,7 @@ func (c *change) setRole(node *messages.Node, info *messages.NodeInfo) {
 	if FeatureLevel(c) < messages.LevelRoles {
 		return
 	}
-	node.Role = info.Role
+	node.Role, node.External = info.Role, info.External
 	if token := load(c, messages.Kind_KIND_JOIN_TOKEN, info.JoinToken); token != nil {
 		node.JoinToken, node.Scheduler = token.Id, token.GetJoinToken().Scheduler
 	}

@@ -164,7 +164,7 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 	case *messages.QueryRequest_Canary:
 		to.Canary = partition.CanaryCounts(view, q.Canary.GetProcessor(), now)
 	case *messages.QueryRequest_Pins:
-		to.Pins = partition.PinnedCode(view, q.Pins.GetProcessor())
+		to.Pins = partition.QueryPins(view, q.Pins)
 	case *messages.QueryRequest_WorkflowPins:
 		to.WorkflowPins = partition.WorkflowPins(view, q.WorkflowPins)
 	case *messages.QueryRequest_Metrics:

@@ -9,7 +9,7 @@ import (
 )
 
 // rebalance runs while this node leads the meta group. It proposes Rebalance when the model asks for
-// it, at most once in model.RebalanceEvery.
+// it, at most once in model.RebalancePause.
 func (n *Node) rebalance(ctx context.Context) {
 	for ctx.Err() == nil {
 		changed := n.changes.changed()
@@ -23,6 +23,7 @@ func (n *Node) rebalance(ctx context.Context) {
 		if err := n.record(ctx, &messages.Rebalance{}); err != nil && ctx.Err() == nil {
 			n.log.Warn("cannot rebalance slots", "error", err)
 		}
-		wake.After(ctx, model.RebalanceEvery)
+		pause, _ := see(n, model.RebalancePause) // without a model, the next round waits for a change
+		wake.After(ctx, pause)
 	}
 }

@@ -139,6 +139,11 @@ func (s *workerService) Announce(ctx context.Context, node *messages.NodeInfo) e
 	if _, err := s.describeNetwork(); err != nil {
 		return err // below LevelRoles, the model would take the node for a server
 	}
+	if node.External != nil {
+		if refusal, _ := see(s.Node, func(v kv.View) *messages.Error { return model.KnowsExternal(v, "add node", node.Name) }); refusal != nil {
+			return refusal
+		}
+	}
 	if err := s.checkNamesake(ctx, node); err != nil {
 		return err
 	}
@@ -235,6 +240,9 @@ func (s *workerService) Read(group messages.GroupID, f func(view kv.View, applie
 }
 
 func (s *workerService) Resolve(ctx context.Context, group messages.GroupID, c *messages.Complete, processor, commit string) error {
+	if messages.IsVersion(commit) {
+		ctx = guard.FromExternalNode(ctx)
+	}
 	return s.agent.ResolveOutcome(guard.FromWorkerNode(ctx), group, c, processor, commit)
 }
 
@@ -269,6 +277,9 @@ func (s *workerService) Lease(ctx context.Context, q *messages.LeaseQuery, lates
 func (s *workerService) ReceiptKeys() [][]byte { return s.identity.ReceiptKeys() }
 
 func (s *workerService) AllowBlobs(ctx context.Context, from messages.NodeID, call messages.CallID, processor string, urls []string) ([]messages.Reference, error) {
+	if s.nodeObject(from).GetNode().GetExternal() != nil {
+		ctx = guard.FromExternalNode(ctx)
+	}
 	return s.api.AllowBlobs(guard.OnWorkerNode(ctx, from), call, processor, urls)
 }
 
@@ -296,6 +307,7 @@ func (s *workerService) ServeBlobs(ctx context.Context, from peer.Worker, c net.
 
 func (s *workerService) ServeAPI(_ context.Context, from peer.Worker, c net.Conn) {
 	node := &guard.WorkerNode{ID: from.Node, Token: from.Token, Runs: func(view kv.View, o *messages.Object) bool { return s.list.Runs(view, from, o) }}
+	node.External = func(view kv.View) bool { return s.list.IsExternal(view, from) }
 	select {
 	case s.forwarded <- forwardedConn{c, node}:
 	case <-s.stopping.Done():

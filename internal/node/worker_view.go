@@ -96,6 +96,10 @@ func workerView(view kv.View, from peer.Worker, inPool func(*messages.Object) bo
 	v := encodeAssignments(a)
 	v.Node, v.FeatureLevel, v.Apart = node, model.FeatureLevel(view), model.KeepsApart(view)
 	v.Servers, v.Placements, v.Repositories = serverAddresses(view), model.Groups(view), model.Repositories(view)
+	token, _ := model.Get(view, messages.Kind_KIND_JOIN_TOKEN, from.Token)
+	if v.External = model.ExternalStatus(view, node); v.External != nil || token.GetJoinToken().GetProcessor() != "" {
+		v.Repositories = nil
+	}
 	return v
 }
 

@@ -50,6 +50,9 @@ func backlogOf(view kv.View, p *processor.Processor, now int64) *messages.Backlo
 	if p.Leases() {
 		for _, number := range p.Turns.Sockets() {
 			k, _ := socket.Load(view, socket.ID(view, number), nil)
+			if p.Lacks(k.Config.Function) { // more nodes would not help
+				continue
+			}
 			n := k.Woken.Calls
 			if k.CanStart() {
 				n += admitted(k.Limit, startable(k))

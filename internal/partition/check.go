@@ -39,6 +39,7 @@ func Check(view kv.View) (err error) {
 	c.leases()
 	c.credits()
 	c.turns()
+	c.versions()
 	c.timers()
 	c.paces()
 	c.keys()
@@ -273,7 +274,7 @@ func (c *check) turns() {
 		ring := p.Turns.Sockets()
 		slices.Sort(ring)
 		c.that(slices.Equal(ring, rings[p.ID]), "processor %s has sockets %v in its dispatch rotation, but the sockets with runnable calls are %v", p.ID, ring, rings[p.ID])
-		c.that(!(p.Leases() && p.Credits.Free() && p.Turns.Any()) || goesOn[p.ID], "processor %s has a slot with free capacity and a runnable call, but did not dispatch the call", p.ID)
+		c.that(!p.Leases() || !c.mustDispatch(p) || goesOn[p.ID], "processor %s has a slot with free capacity and a runnable call, but did not dispatch the call", p.ID)
 		c.that(p.Sockets == sockets[p.ID], "processor %s has a wrong socket count: recorded %d, found %d", p.ID, p.Sockets, sockets[p.ID])
 		delete(rings, p.ID)
 	}

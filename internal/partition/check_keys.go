@@ -90,7 +90,7 @@ func (c *check) scheduling(k *socket.Socket, own []*call.Record, offered map[uin
 	for _, rec := range own {
 		at := ready.Position{Priority: calls.EntryOf(k, rec).Priority, Ticket: rec.Ticket}
 		hasTicket := rec.Waits() && (rec.Resumes() || rec.Permit)
-		c.that(hasTicket == (rec.Ticket != 0), "call %s is %s, which disagrees with its queue ticket %d", rec.ID(), rec.State, rec.Ticket)
+		c.that((hasTicket || rec.Held == messages.Hold_HOLD_VERSION) == (rec.Ticket != 0), "call %s is %s, which disagrees with its queue ticket %d", rec.ID(), rec.State, rec.Ticket)
 		switch {
 		case rec.Held == messages.Hold_HOLD_DELAYED:
 			want.Delayed, want.HeldBytes = want.Delayed+1, want.HeldBytes+rec.Size

@@ -38,6 +38,7 @@ const (
 	Delayed     = "delayed"
 	Follower    = "follower"
 	Suspended   = "suspended"
+	Version     = "version" // the call cannot run on the current version
 )
 
 // maxAhead bounds how many entries of a mailbox are counted to say how many

@@ -7,6 +7,7 @@ import (
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/outbox"
 	"github.com/elasticcode/flow/internal/partition/apply"
+	"github.com/elasticcode/flow/internal/partition/state/journal"
 	"github.com/elasticcode/flow/internal/partition/state/processor"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/state/workflow"
@@ -93,6 +94,27 @@ func WorkflowPins(view kv.View, q *messages.WorkflowPinsQuery) []*messages.Workf
 	for m := range outbox.Pending(view) {
 		if m.Command.Type == cancel {
 			return append(pins, &messages.WorkflowPin{})
+		}
+	}
+	return pins
+}
+
+// QueryPins is PinnedCode for a query, which can also ask for the numbers of stalled calls.
+func QueryPins(view kv.View, q *messages.PinsQuery) []*messages.Pin {
+	pins := PinnedCode(view, q.GetProcessor())
+	if !q.GetStalled() || journal.StalledCount(view, 0) == 0 {
+		return pins
+	}
+	own := []uint32{}
+	for _, k := range socket.All(view) {
+		if k.Config.Processor == q.Processor {
+			own = append(own, k.Number)
+		}
+	}
+	for _, seq := range journal.Stalled(view, own) {
+		commit := journal.MustLoad(view, seq).Pin
+		if i := slices.IndexFunc(pins, func(pin *messages.Pin) bool { return pin.Code.Commit == commit }); i >= 0 {
+			pins[i].Stalled++
 		}
 	}
 	return pins

@@ -130,6 +130,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return schedules.DropNamed(ctx, uint32(t.Number()), string(t.Value), budget)
 	case timer.DropItems:
 		return retention.DropItems(ctx, t.Number(), budget)
+	case timer.ResumeStalled:
+		return durable.ResumeStalled(ctx, t, budget)
 	case timer.Deadline, timer.StopChildren, timer.CancelCut, timer.SweepJournal, timer.FailAsks, timer.Broadcast:
 		return durable.Fire(ctx, t)
 	default:

@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -61,7 +62,7 @@ func (w *waits) why(rec *call.Record) *messages.Explanation {
 		if rec.Answered() {
 			return w.answered(rec)
 		}
-		if rec.Held != messages.Hold_HOLD_NONE {
+		if rec.Held != messages.Hold_HOLD_NONE && rec.Held != messages.Hold_HOLD_VERSION {
 			return w.held(rec)
 		}
 		if k := w.socket(rec.Socket); k != nil {
@@ -140,6 +141,15 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 	if plug := k.HeldBack(); plug != nil && !rec.Resumes() && !apply.IsExempt(w.view, k, messages.CallIDFrom(rec.Tracking)) {
 		why.Plug, why.Target = plug.Name, plug.TargetName
 		return because(why, Blocked, "backpressure: socket %s, the target of plug %s, is full", plug.TargetName, plug.Name)
+	}
+	switch version := cmp.Or(rec.NeededVersion, calls.VersionOf(w.view, p, k, rec)); {
+	case p.HasNode(version):
+		return because(why, Version, "waiting for a free slot of version %s", version)
+	case !p.Lacks(k.Config.Function):
+	case version != "":
+		return because(why, Version, "no node runs %s, and the current version %s lacks the function %s", calls.CodeName(version), p.Config.Commit, k.Config.Function)
+	default:
+		return because(why, Version, "the current version %s lacks the function %s; deploy a version that has it, or cancel the call", p.Config.Commit, k.Config.Function)
 	}
 	reason, known := w.idle[p.ID]
 	if !known {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 // The escape sequences of terminal colours.
@@ -47,9 +49,9 @@ func Bytes(n int64) string {
 	return fmt.Sprintf("%.1f %cB", size, units[unit])
 }
 
-// ShortHash abbreviates a commit's hash.
+// ShortHash abbreviates a commit's hash. It returns a version unchanged.
 func ShortHash(hash string) string {
-	if len(hash) > 12 {
+	if len(hash) > 12 && !messages.IsVersion(hash) {
 		return hash[:12]
 	}
 	return hash

@@ -82,7 +82,7 @@ func query(state kv.View, index uint64, now int64, q *messages.QueryRequest) (*m
 	case q.GetCanary() != nil:
 		response.Canary = partition.CanaryCounts(state, q.GetCanary().Processor, now)
 	case q.GetPins() != nil:
-		response.Pins = partition.PinnedCode(state, q.GetPins().Processor)
+		response.Pins = partition.QueryPins(state, q.GetPins())
 	case q.GetWorkflowPins() != nil:
 		response.WorkflowPins = partition.WorkflowPins(state, q.GetWorkflowPins())
 	case q.GetMailboxes() != nil:

@@ -46,7 +46,7 @@ func (c *Change) fresh() (*messages.Object, []string, error) {
 // running commit.
 func (c *Change) reads(o *messages.Object) *messages.Processor {
 	p := o.GetProcessor()
-	if c.Kind != messages.Kind_KIND_PROCESSOR || c.Action == Remove || c.Action == Left || p.GetBuiltinEcho() && len(p.Overrides) == 0 {
+	if c.Kind != messages.Kind_KIND_PROCESSOR || c.Action == Remove || c.Action == Left || p.GetExternal() || p.GetBuiltinEcho() && len(p.Overrides) == 0 {
 		return nil
 	}
 	if c.Action == Alter && !slices.ContainsFunc(c.Words, func(w word) bool { return w.code }) {

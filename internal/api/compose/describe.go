@@ -23,6 +23,9 @@ func Describe(view kv.View) *Document {
 			}
 			o := &Object{Reference: Reference{Kind: s.kind, Name: stored.Name}, Values: map[string]string{}, document: stored.Document, stored: stored}
 			shown := model.Redacted(stored)
+			if stored.GetProcessor().GetExternal() { // its code changes without a document
+				shown = model.WithoutBuild(shown)
+			}
 			for _, w := range s.words {
 				o.Values[w.name] = w.read(shown)
 			}

@@ -160,7 +160,7 @@ func branches(now, wanted *Document, changes []*Change) (again []*Change) {
 	for _, o := range wanted.Objects {
 		before := there[Reference{Kind: o.Kind, Name: o.Name}]
 		known := slices.ContainsFunc(changes, func(c *Change) bool { return c.Kind == o.Kind && c.Name == o.Name })
-		if o.Kind == messages.Kind_KIND_PROCESSOR && before != nil && !known && o.Values["builtin_echo"] != "true" {
+		if o.Kind == messages.Kind_KIND_PROCESSOR && before != nil && !known && o.Values["builtin_echo"] != "true" && !before.stored.GetProcessor().GetExternal() {
 			branch, _ := sectionOf(o.Kind).find("branch")
 			again = append(again, &Change{Reference: o.Reference, Action: Alter, Before: before, After: o, Words: []word{branch}})
 		}

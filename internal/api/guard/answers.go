@@ -29,11 +29,11 @@ func (g *Guard) AllowAnswer(ctx context.Context, call string, workflow *messages
 		both = []*identity{p.account(view, info.Owner, info.Received)}
 		if name, ok := strings.CutPrefix(info.Owner, functionsOf); ok {
 			if sender, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, name); ok && sender.Created <= info.Received {
-				both[0] = p.functions(view, sender)
+				both[0] = p.functions(view, sender, false)
 			}
 		}
 		if code := codeOf(view, info.Socket); code != nil {
-			both = append(both, p.functions(view, code))
+			both = append(both, p.functions(view, code, isExternal(ctx)))
 			if info.Owner == accountOf(callerOf, code, "").Name { // the password authorizes running this code, whatever it does
 				both = both[1:]
 			}

@@ -43,7 +43,10 @@ func (g *Guard) checkNeeds(ctx context.Context, who *identity, needs []access.Ne
 			}
 			continue
 		}
-		err := g.has(ctx, who, need)
+		var err error
+		if !need.OnlyThen {
+			err = g.has(ctx, who, need)
+		}
 		if err == nil && need.Name != "" && slices.Equal(need.Any, []access.Right{access.EditProcessorCode}) {
 			err = g.allowCode(ctx, who, need)
 		}

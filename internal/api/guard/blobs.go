@@ -96,7 +96,7 @@ func (g *Guard) blobReaders(ctx context.Context, processor string) (readers []*i
 		if _, builtin := messages.BuiltinOf(o.GetProcessor().GetGitrepo()); !ok || builtin {
 			return nil
 		}
-		who := p.functions(view, o)
+		who := p.functions(view, o, isExternal(ctx))
 		who.bound.node, _ = ctx.Value(workerNodeKey{}).(messages.NodeID)
 		readers = append(readers, who)
 		// The node's OS user owns the calls and uploads that an admin's code creates; see asWorker.

@@ -26,9 +26,9 @@ type binding struct {
 	processor string       // ID
 	right     access.Right // permissions on the processor's sockets
 	runsAs    *identity    // the account can run whatever this identity can; may be nil
+	runsOwn   bool         // it can run its own sockets instead, in a restricted pool and on external nodes
 
-	// In a restricted pool, the account can run its own sockets. On a worker node, it can then read only
-	// those of their calls that the node is running.
+	// On a worker node of a restricted pool, the account can read only the calls that the node is running.
 	restricted bool
 	node       messages.NodeID // the worker node that uses the account; empty on a server
 }
@@ -39,7 +39,7 @@ func (b *binding) allows(right access.Right, s subject, own bool) (ok bool, why 
 	case b == nil:
 	case b.readsOnlyLeased(s) && right == b.right:
 		return s.leased, "the call is running on this node"
-	case b.restricted && s.processor == b.processor && right == access.RunTask:
+	case b.runsOwn && s.processor == b.processor && right == access.RunTask:
 		return true, "the socket belongs to the same processor"
 	case right == b.right && s.processor == b.processor:
 		return true, "the socket belongs to the same processor"
@@ -70,10 +70,12 @@ func accountOf(prefix string, o *messages.Object, right access.Right) *identity 
 
 // functions returns the account of a processor's functions. They can read their sockets' calls in
 // order to continue those runs.
-func (p *policy) functions(view kv.View, o *messages.Object) *identity {
+// external means that an external node uses the account, which it can also do while git code serves.
+func (p *policy) functions(view kv.View, o *messages.Object, external bool) *identity {
 	who := accountOf(functionsOf, o, "READ_SOCKET")
 	who.bound.restricted = model.IsRestricted(view, model.SchedulerOf(o))
-	if privileges := model.PrivilegesOf(view, o); len(privileges) > 0 || who.bound.restricted {
+	who.bound.runsOwn = who.bound.restricted || external || o.GetProcessor().RunsExternally()
+	if privileges := model.PrivilegesOf(view, o); len(privileges) > 0 || who.bound.runsOwn {
 		who.Grants = access.Grants(privileges)
 	} else {
 		who.bound.runsAs = p.account(view, o.Owner, o.OwnedSince())
@@ -89,9 +91,10 @@ func (g *Guard) asWorker(p *policy, c *caller) (who *identity, err error) {
 			if !ok || w.node != nil && !w.node.Runs(view, o) {
 				return nil
 			}
+			external := w.node != nil && w.node.External != nil && w.node.External(view)
 			// An admin's code that runs as the node's OS user has that identity even without the
 			// token, and programs rely on this.
-			if who = p.functions(view, o); c.local && who.bound.runsAs != nil && !o.GetProcessor().Apart {
+			if who = p.functions(view, o, external); c.local && who.bound.runsAs != nil && !o.GetProcessor().Apart {
 				who = g.localUser()
 			}
 			if who.worker = w; w.node != nil && who.bound != nil {

@@ -21,7 +21,10 @@ type allowedCalls struct {
 	calls map[allowedCall]bool
 }
 
-type allowedCall struct{ processor, socket string }
+type allowedCall struct {
+	processor, socket string
+	external          bool
+}
 
 func (a *allowedCalls) has(key allowedCall) bool {
 	a.mu.RLock()
@@ -45,7 +48,7 @@ func (g *Guard) AllowRequest(ctx context.Context, processor string, request *mes
 	if !g.Closed() {
 		return nil
 	}
-	cache, key := &g.latest.Load().allowed, allowedCall{processor, request.Socket}
+	cache, key := &g.latest.Load().allowed, allowedCall{processor, request.Socket, isExternal(ctx)}
 	if request.Workflow == "" && cache.has(key) {
 		return nil
 	}
@@ -95,7 +98,7 @@ func (g *Guard) functionsOf(ctx context.Context, p *policy, processor string) (*
 		if !ok {
 			return messages.Errorf(messages.Denied, "submit", "", "the processor was deleted")
 		}
-		who = p.functions(view, o)
+		who = p.functions(view, o, isExternal(ctx))
 		return nil
 	})
 	return who, err

@@ -20,6 +20,8 @@ type WorkerNode struct {
 	Token string // the ID of its join token
 	// Runs reports whether the node may run a processor.
 	Runs func(view kv.View, processor *messages.Object) bool
+	// External reports whether the node is an external node. It can be nil.
+	External func(view kv.View) bool
 }
 
 // Network implements net.Addr.
@@ -33,6 +35,15 @@ type workerNodeKey struct{}
 func OnWorkerNode(ctx context.Context, node messages.NodeID) context.Context {
 	return context.WithValue(ctx, workerNodeKey{}, node)
 }
+
+type externalNodeKey struct{}
+
+// FromExternalNode returns a context in which a processor's account is checked as an external node uses it.
+func FromExternalNode(ctx context.Context) context.Context {
+	return context.WithValue(ctx, externalNodeKey{}, true)
+}
+
+func isExternal(ctx context.Context) bool { return ctx.Value(externalNodeKey{}) != nil }
 
 // throttleKey returns the client for which wrong passwords are counted. That is the host of its
 // address, or a worker node's join token, because one token can create any number of node IDs.

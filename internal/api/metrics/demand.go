@@ -55,13 +55,42 @@ func (s *Service) SchedulerDemand(ctx context.Context, name string) (map[string]
 	}
 	pools := report.GetSchedulers()
 	i := slices.IndexFunc(pools, func(d *messages.SchedulerDemand) bool { return d.Scheduler == name })
+	return completeDemand("scheduler "+name, pools, i)
+}
+
+// ProcessorDemand is like SchedulerDemand for one processor.
+func (s *Service) ProcessorDemand(ctx context.Context, name string) (map[string]float64, error) {
+	report, err := s.latestDemand(ctx, func(view kv.View) error {
+		o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, name)
+		if seen := s.guard.Seen(ctx, view); !ok || seen != nil && !seen(o) {
+			return messages.Errorf(messages.NotFound, gettingDemand+" of", "processor "+name, "the processor does not exist, or the permission READ_PROCESSOR is missing")
+		}
+		name = o.Name
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	all := report.GetProcessors()
+	// The report of an older release has no demand for processors.
+	i := slices.IndexFunc(all, func(d *messages.ProcessorDemand) bool { return d.Processor == name && d.Demand != nil })
+	return completeDemand("processor "+name, all, i)
+}
+
+type measuredDemand interface {
+	GetSilent() bool
+	GetDemand() map[string]float64
+}
+
+// completeDemand returns the demand of all[i], or an error if i is -1 or the demand may be too low.
+func completeDemand[D measuredDemand](subject string, all []D, i int) (map[string]float64, error) {
 	switch {
 	case i < 0:
-		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "the resource demand metrics are not available yet").WithHint("try again in a second")
-	case pools[i].Silent:
-		return nil, messages.Errorf(messages.Unavailable, gettingDemand, "scheduler "+name, "cannot compute the resource demand metrics: a node that stores calls is not responding").WithHint("run flowcli network to check for nodes that are down")
+		return nil, messages.Errorf(messages.Unavailable, gettingDemand, subject, "the resource demand metrics are not available yet").WithHint("try again in a second")
+	case all[i].GetSilent():
+		return nil, messages.Errorf(messages.Unavailable, gettingDemand, subject, "cannot compute the resource demand metrics: a node that stores calls is not responding").WithHint("run flowcli network to check for nodes that are down")
 	}
-	return maps.Clone(pools[i].Demand), nil
+	return maps.Clone(all[i].GetDemand()), nil
 }
 
 // latestDemand requests the demand, unless the network is too old for it or check returns an error.

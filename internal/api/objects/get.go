@@ -48,6 +48,7 @@ func (o *Service) Get(ctx context.Context, request *connect.Request[messages.Get
 		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
 	}
 	response.Canary = o.canaryCounts(bounded, response.Object)
+	o.addPinnedCalls(bounded, response)
 	if m.Pins {
 		if response.Pinned, err = o.isPinned(bounded, response.Object); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
@@ -98,7 +99,7 @@ func describe(view kv.View, applied uint64, op string, m *messages.GetRequest, s
 		return nil, backend.NotFound(view, op, m.Kind, m.Name)
 	}
 	response := &messages.ObjectResponse{Object: model.Redacted(model.WithUsers(view, object, seen)), Position: &messages.Position{Group: uint32(messages.Meta), Index: applied}}
-	response.Cause = model.Cause(view, object)
+	response.Cause, response.Versions = model.Cause(view, object), model.Versions(view, object)
 	for _, other := range related(view, object) {
 		response.Related = append(response.Related, model.Redacted(other))
 	}
@@ -159,5 +160,5 @@ func sameObjects(a, b *messages.ObjectResponse) bool {
 			return false
 		}
 	}
-	return true
+	return slices.EqualFunc(a.Versions, b.Versions, func(x, y *messages.VersionStatus) bool { return proto.Equal(x, y) })
 }

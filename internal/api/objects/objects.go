@@ -154,6 +154,9 @@ func (o *Service) Inspect(ctx context.Context, request *connect.Request[messages
 	if p == nil {
 		return nil, messages.Errorf(messages.Invalid, "inspect", "", "a processor is required")
 	}
+	if p.RunsExternally() {
+		return nil, messages.Errorf(messages.Conflict, "inspect", request.Msg.Of, "the processor has no repository, because its external nodes bring its code")
+	}
 	response, err := o.inspectProject(ctx, p)
 	return rpc.Respond(response, rpc.Annotate(ctx, err, "inspect", "module "+p.Module))
 }
@@ -167,6 +170,9 @@ func (o *Service) inspect(ctx context.Context, p *messages.Processor) (string, [
 
 // inspectWith is inspect with the files and keys of the node's own user, or without them.
 func (o *Service) inspectWith(ctx context.Context, p *messages.Processor, keys bool) (string, []*messages.Function, error) {
+	if p.External { // its nodes report the functions, and the model refuses other code
+		return p.ResolvedCommit, nil, nil
+	}
 	commit, functions, err := o.parse(ctx, p, keys)
 	return commit, withoutPlaceholders(functions), err
 }

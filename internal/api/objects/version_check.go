@@ -32,10 +32,16 @@ func (o *Service) checkSupported(ctx context.Context, command proto.Message) err
 	managed := adds(command, (*messages.Processor).GetManageSockets)
 	pools := sets(command, model.UsesPoolLimits)
 	rollouts := adds(command, model.UsesRollouts)
-	if !rollouts && !pools && !managed && !auto && !chooses && !resources && !hooks && !blobs && !apps && !needs && !secrets && !placing && !forces && !builds && !fences && !keys {
+	external := sets(command, model.UsesExternal)
+	if !external && !rollouts && !pools && !managed && !auto && !chooses && !resources && !hooks && !blobs && !apps && !needs && !secrets && !placing && !forces && !builds && !fences && !keys {
 		return nil
 	}
 	return o.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
+		if external {
+			if refusal := model.KnowsExternal(view, "change", "the configuration"); refusal != nil {
+				return refusal
+			}
+		}
 		if keys {
 			if refusal := model.KnowsDurable(model.FeatureLevel(view), "add socket", "", "settings per key"); refusal != nil {
 				return refusal

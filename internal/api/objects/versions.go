@@ -18,7 +18,7 @@ func (o *Service) ListCommits(ctx context.Context, request *connect.Request[mess
 	defer cancel()
 	response := &messages.ListCommitsResponse{}
 	p, err := o.known(bounded, request.Msg.Processor, nil)
-	if history, ok := o.source.(backend.Commits); ok && err == nil && !p.BuiltinEcho {
+	if history, ok := o.source.(backend.Commits); ok && err == nil && !p.BuiltinEcho && !p.RunsExternally() {
 		response.Commits, err = history.Commits(bounded, p)
 	}
 	return rpc.Respond(response, rpc.Annotate(ctx, err, "list commits of", "processor "+request.Msg.Processor))

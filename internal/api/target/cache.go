@@ -35,6 +35,7 @@ type function struct {
 	signature signature
 	unchecked bool   // there is none to check the arguments against
 	retired   bool   // it exists only in code that calls are pinned to
+	mayReturn bool   // a retired function accepts calls, because versions switch without a command
 	options   int    // see optionsPosition
 	saved     string // the document of a saved workflow
 	class     string // for an actor's method, the processor's ID and the class's name
@@ -159,6 +160,7 @@ func readFunction(view kv.View, socket *messages.Object) (f function) {
 	processor, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
 	task, ok := model.TaskOf(view, socket)
 	f.retired, f.edition = task.GetTask().GetRetired(), task.GetTask().GetEdition()
+	f.mayReturn = processor.GetProcessor().RunsExternally() && !processor.GetProcessor().RolledBack
 	if task.GetTask().GetKind().Method() {
 		class, _ := messages.SplitMethod(task.GetTask().GetFunction())
 		f.class = socket.GetSocket().GetProcessor() + "/" + class

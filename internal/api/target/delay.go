@@ -13,7 +13,7 @@ func (t *Socket) CheckCurrent(op string) error { return t.checkAccepts(op, 0, 0)
 // checkAccepts returns an error if a socket cannot accept a client's call with a delay in milliseconds
 // and an earliest start in Unix microseconds. Both can be 0.
 func (t *Socket) checkAccepts(op string, delay, notBefore int64) error {
-	if t.retired {
+	if t.retired && !t.mayReturn {
 		return messages.Errorf(messages.Invalid, op, "socket "+t.Name, "this function was removed from the code").
 			WithHint("restore the function and deploy again")
 	}

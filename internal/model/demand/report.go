@@ -44,10 +44,14 @@ func (s *Snapshot) report(states []state, shares []int32) *messages.DemandReport
 			d.Quota = quota
 		}
 		r.Processors = append(r.Processors, d)
-		// More machines do not help a pinned processor.
-		if pool := pools[d.Scheduler]; pool != nil && spec.Hostname == "" {
+		slots := max(min(p.wanted, shares[i]), int32(d.Running))
+		own := &messages.SchedulerDemand{Demand: map[string]float64{}, Capacity: map[string]float64{}}
+		addSlots(own, spec, slots)
+		d.Demand = own.Demand
+		// More machines in the pool do not help a pinned or an external processor.
+		if pool := pools[d.Scheduler]; pool != nil && spec.Hostname == "" && !spec.RunsExternally() {
 			pool.Silent = pool.Silent || p.silent
-			addSlots(pool, spec, max(min(p.wanted, shares[i]), int32(d.Running)))
+			addSlots(pool, spec, slots)
 		}
 	}
 	for _, d := range r.Processors { // slots can be placed and still wait for CPUs that other processors use

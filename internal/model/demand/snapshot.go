@@ -42,7 +42,7 @@ func Read(view kv.View) *Snapshot {
 	}
 	for _, o := range list(view, messages.Kind_KIND_NODE) {
 		n := o.GetNode()
-		if sum := byID[n.Scheduler]; sum != nil && o.Status == model.Up && o.Enabled && n.Role != messages.RoleServer {
+		if sum := byID[n.Scheduler]; sum != nil && o.Status == model.Up && o.Enabled && n.Role != messages.RoleServer && n.External == nil {
 			sum[messages.DemandCPU] += float64(n.Cpus)
 			sum[messages.DemandMemory] += float64(n.Memsize)
 			for _, name := range slices.Sorted(maps.Keys(n.Resources)) {

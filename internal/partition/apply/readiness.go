@@ -13,7 +13,8 @@ func (ctx *Context) UpdateCredit(l *slot.Slot) {
 	p := ctx.Processor(l.Processor)
 	open := (len(l.Leases) < int(l.Window) || len(l.Leases) == int(l.Window) && plant.On(plant.CreditTwice)) && p.Config != nil && l.Commit == p.Config.Commit
 	p.Credits.Set(l.Index, len(l.Leases), open, l.Spare)
-	if open || p.Config.GetConcurrency() > 0 { // an idle slot frees concurrency for another slot
+	p.SetVersionSlot(l.Index, l.Commit, len(l.Leases), len(l.Leases) < int(l.Window))
+	if open || p.Config.GetConcurrency() > 0 || p.Routes() { // an idle slot frees concurrency for another slot
 		ctx.MarkReady(p)
 	}
 }
@@ -27,6 +28,9 @@ func (ctx *Context) Settle(k *socket.Socket) {
 		ctx.MarkReady(p)
 	} else {
 		p.Turns.Leave(k.Number)
+	}
+	if p.Routes() { // the socket's calls may be in the queue of a version
+		ctx.MarkReady(p)
 	}
 	ctx.signalFull(k)
 }

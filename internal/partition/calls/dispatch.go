@@ -16,6 +16,10 @@ import (
 // call could use it, unless a timer is set to continue.
 func Dispatch(ctx *apply.Context, p *processor.Processor) {
 	ctx.LastBlock = nil
+	if p.Routes() {
+		(&router{ctx: ctx, p: p}).dispatch()
+		return
+	}
 	for p.Leases() && p.Credits.Free() {
 		number, ok := p.Turns.Next()
 		if !ok {
@@ -31,11 +35,16 @@ func Dispatch(ctx *apply.Context, p *processor.Processor) {
 			leaseWoken(ctx, p, k)
 			continue
 		}
-		if k.Streak = 0; k.HeldBack() != nil {
-			leaseExempt(ctx, p, k)
-		} else {
-			leaseNext(ctx, p, k)
-		}
+		leaseNew(ctx, p, k)
+	}
+}
+
+// leaseNew takes a socket's turn with a call that is not woken.
+func leaseNew(ctx *apply.Context, p *processor.Processor, k *socket.Socket) {
+	if k.Streak = 0; k.HeldBack() != nil {
+		leaseExempt(ctx, p, k)
+	} else {
+		leaseNext(ctx, p, k)
 	}
 }
 

@@ -36,6 +36,8 @@ func unhold(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	case messages.Hold_HOLD_FOLLOWER:
 		keyed.LoadGroup(ctx.Tx, rec.Group).Remove(ctx.Tx, rec.Seq)
 		rec.Group = 0
+	case messages.Hold_HOLD_VERSION:
+		leaveVersionQueue(ctx, k, rec)
 	}
 	rec.Held = messages.Hold_HOLD_NONE
 }
@@ -98,6 +100,8 @@ func Suspend(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		rec.State, rec.Session, rec.Slot, rec.Started = messages.CallState_QUEUED, "", "", 0
 		stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
 		ctx.Enter(k, rec.State, rec.Size)
+	case rec.Held == messages.Hold_HOLD_VERSION:
+		unhold(ctx, k, rec)
 	case rec.RetryAt != 0: // see postponeSimilar
 		timer.Drop(ctx.Tx, retryTimer(rec))
 		rec.RetryAt = 0
@@ -115,13 +119,14 @@ func Suspend(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 }
 
 // Wake queues a suspended call for its next turn, and writes its record. It does nothing to a call
-// in any other state.
+// in any other state, unless an upgrade has changed the version that the call waits for.
 func Wake(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
-	if rec.Held != messages.Hold_HOLD_SUSPENDED {
+	if rec.Held != messages.Hold_HOLD_SUSPENDED && (!rec.Resumes() || !isMisplaced(ctx, k, rec)) {
 		return
 	}
-	unhold(ctx, k, rec)
-	rec.Ticket = k.Woken.Put(ctx.Tx, ready.Woken(k.Number), 0, rec.Seq)
+	if unhold(ctx, k, rec); !holdForVersion(ctx, k, rec) {
+		rec.Ticket = k.Woken.Put(ctx.Tx, ready.Woken(k.Number), 0, rec.Seq)
+	}
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 	ctx.Settle(k)
 }

@@ -22,8 +22,14 @@ import (
 func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments) {
 	unexpire(ctx, rec)
 	resumes, former := rec.Resumes(), codeOf(ctx.Tx, p, k, rec)
+	version, pinned := VersionOf(ctx.Tx, p, k, rec), cmp.Or(rec.Step.GetCommit(), former.GetCommit())
+	if served := cmp.Or(version, p.Config.GetCommit()); !messages.CanPrepare(served, pinned) {
+		pinned, former = served, nil
+	} else if !messages.CanPrepare(served, former.GetCommit()) {
+		former = nil
+	}
 	if !resumes {
-		matchKind(ctx, p, k, rec, cmp.Or(rec.Step.GetCommit(), former.GetCommit()))
+		matchKind(ctx, p, k, rec, pinned)
 	}
 	state := stateOf(ctx.Tx, rec)
 	affinity := cmp.Or(rec.Affinity, state.Affinity)
@@ -40,7 +46,9 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 	}
 	var l *slot.Slot
 	wait := homeWait(ctx.Tx, rec)
-	if wait > 0 && former == nil {
+	if version != "" {
+		l = slotOfVersion(ctx, p, version, affinity)
+	} else if wait > 0 && former == nil {
 		l = homeOf(ctx, p, rec, state)
 	}
 	if l == nil {

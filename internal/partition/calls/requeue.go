@@ -25,6 +25,8 @@ func queue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		leaveChain(ctx, rec)
 	}
 	switch {
+	case holdForVersion(ctx, k, rec):
+		return
 	case rec.Resumes():
 		rec.Ticket = k.Woken.Put(ctx.Tx, ready.Woken(k.Number), 0, rec.Seq)
 		return

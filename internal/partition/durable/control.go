@@ -87,6 +87,7 @@ func (Journals) Stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, re
 func stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, reason string) {
 	reason = call.Cut(reason, maxReason)
 	if h.Trial != "" {
+		stallWithoutNode(ctx, k, rec, h, reason)
 		unpin(ctx, k, h.Trial)
 		h.Trial, h.Upgrading, h.UpgradeError = "", false, reason
 		rec.Commit = h.Pin
@@ -116,7 +117,7 @@ func setStalled(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason s
 	case rec.Stalled != "" && reason == "":
 		journal.RemoveStalled(ctx.Tx, k.Number, rec.Seq)
 	}
-	rec.Stalled = reason
+	rec.Stalled, rec.TriedVersion = reason, ""
 }
 
 // reply returns a copy of a call, because the next turn changes the cached record.

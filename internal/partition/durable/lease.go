@@ -28,9 +28,15 @@ const maxInputBytes = messages.MaxInline
 
 // Leased adds the pinned code and the turn to the start of an attempt.
 func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Record, start *messages.Start, warm bool) {
-	commit := rec.Step.GetCommit()
+	commit, served := rec.Step.GetCommit(), p.Config.Commit
+	if messages.IsVersion(rec.Commit) {
+		served = rec.Commit // the slot's
+	}
 	if rec.Kind.Durable() {
 		h := prepare(ctx, p, rec, start.Code)
+		if !messages.CanPrepare(served, h.Commit()) {
+			moveTo(ctx, p, rec, h, served)
+		}
 		var inputs []*messages.TurnInput
 		if h.Next.Time == 0 || plant.On(plant.TurnInputsMove) {
 			inputs = plan(ctx, rec, h)
@@ -43,7 +49,7 @@ func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Rec
 	} else if rec.Kind.IsStep() {
 		commit = addStep(ctx.Tx, rec, start, warm)
 	}
-	useCode(ctx.Tx, start, commit, p.Config.Commit)
+	useCode(ctx.Tx, start, commit, served)
 	rec.Commit = start.Commit
 }
 

@@ -59,7 +59,7 @@ func unpin(ctx *apply.Context, k *socket.Socket, commit string) {
 // useCode makes an attempt run a pinned commit on a slot that serves slotCommit.
 func useCode(view kv.View, start *messages.Start, commit, slotCommit string) {
 	start.Commit, start.Code = slotCommit, nil
-	if commit != slotCommit && commit != "" {
+	if commit != slotCommit && commit != "" && messages.CanPrepare(slotCommit, commit) {
 		start.Commit, start.Code = commit, journal.Code(view, start.Processor, commit)
 	}
 }

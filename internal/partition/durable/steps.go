@@ -89,7 +89,7 @@ func (Journals) StallStep(ctx *apply.Context, k *socket.Socket, rec *call.Record
 	h.StalledSteps = true
 	h.Save(ctx.Tx)
 	if parent := calls.Load(ctx, h.Seq); parent.State != messages.CallState_RUNNING && !h.Upgrading && parent.Stalled == "" {
-		stall(ctx, ctx.MustSocket(parent.Socket), parent, h, reason)
+		stallParent(ctx, parent, h, rec.Commit, reason)
 	}
 }
 

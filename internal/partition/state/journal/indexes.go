@@ -38,6 +38,16 @@ func Awaiting(view kv.View, sockets []uint32) []uint64 { return positions(view, 
 // Stalled is like Awaiting for stalled calls.
 func Stalled(view kv.View, sockets []uint32) []uint64 { return positions(view, stalled, sockets) }
 
+// StalledFrom returns up to limit stalled calls, starting at a position.
+func StalledFrom(view kv.View, from uint64, limit int) (seqs []uint64) {
+	for k := range view.Scan(key(stalled, from), kv.PrefixEnd([]byte(stalled))) {
+		if seqs = append(seqs, binary.BigEndian.Uint64(k[len(stalled):])); len(seqs) == limit {
+			break
+		}
+	}
+	return seqs
+}
+
 func positions(view kv.View, prefix string, sockets []uint32) (seqs []uint64) {
 	for k, value := range scan(view, prefix) {
 		if sockets == nil || slices.Contains(sockets, binary.BigEndian.Uint32(value)) {

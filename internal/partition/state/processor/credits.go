@@ -31,6 +31,8 @@ type Credits struct {
 	most int // slots that may hold calls at the same time; 0: all
 
 	strict bool // no slot takes a call while more slots than the limit hold calls
+
+	versions []versionSlot // by index
 }
 
 // Open gives an index to a new slot. It takes no calls until Set says so.
@@ -51,6 +53,7 @@ func (c *Credits) Full() bool {
 
 // Close gives a slot's index back.
 func (c *Credits) Close(index uint16) {
+	c.closeVersionSlot(index)
 	c.load[index] = none
 	for len(c.load) > 0 && c.load[len(c.load)-1] == none {
 		c.load = c.load[:len(c.load)-1]

@@ -28,8 +28,9 @@ const (
 
 // What a processor's state says in one byte, behind its number of sockets.
 const (
-	leaving = 1 << iota
-	pinned  // a number follows; never below feature level 3
+	leaving   = 1 << iota
+	pinned    // a number follows; never below feature level 3
+	versioned // the queues and slots of other versions follow; never below LevelExternal
 )
 
 // Running is the status in which a processor's calls are leased.
@@ -44,6 +45,8 @@ type Processor struct {
 	Pinned  uint64                       // the latest moment of the model, as an index of its log, as of which a workflow was sent that runs here
 	Turns   Turns
 	Credits Credits
+
+	VersionQueues []*VersionQueue // none is empty; the first is served next
 
 	Limit rate.Limit      // how often its calls may be leased
 	Pace  ratelimit.Limit // how far that is used up
@@ -87,8 +90,13 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		if p.Leaving = flags&leaving != 0; flags&pinned != 0 {
 			p.Pinned = r.Uint()
 		}
+		var slots []versionSlot
+		if flags&versioned != 0 {
+			p.VersionQueues, slots = readVersions(&r)
+		}
 		p.Turns = readTurns(&r)
 		p.Credits = readCredits(&r)
+		p.Credits.versions = slots
 	}
 	if !plant.On(plant.LimitNotKept) {
 		p.Credits.Limit(int(p.Config.GetConcurrency()))
@@ -107,8 +115,14 @@ func (p *Processor) SaveState(tx kv.Tx) {
 	if p.Pinned != 0 {
 		flags |= pinned
 	}
+	if len(p.VersionQueues)+len(p.Credits.versions) > 0 {
+		flags |= versioned
+	}
 	if b = append(b, flags); p.Pinned != 0 {
 		b = binary.AppendUvarint(b, p.Pinned)
+	}
+	if flags&versioned != 0 {
+		b = p.appendVersions(b)
 	}
 	b = p.Credits.append(p.Turns.append(b))
 	tx.Set(append([]byte(states), p.ID...), b)

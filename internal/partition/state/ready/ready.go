@@ -15,6 +15,7 @@ import (
 //
 //	K/r/ socket(4) rank(4) ticket(8)   seq of a keyed call; rank is the inverted priority
 //	K/w/ socket(4) rank(4) ticket(8)   seq of a woken durable call
+//	K/v/ version woken(1) socket(4) rank(4) ticket(8)   seq of a call that waits for a version
 type Name struct {
 	prefix string
 	socket uint32
@@ -25,6 +26,11 @@ func Keyed(socket uint32) Name { return Name{"K/r/", socket} }
 
 // Woken returns the name of a socket's queue of durable calls that are due for another turn.
 func Woken(socket uint32) Name { return Name{"K/w/", socket} }
+
+// OfVersion returns the name of a socket's queue of new or woken calls that wait for a version.
+func OfVersion(socket uint32, version string, woken bool) Name {
+	return Name{string(codec.Flag(codec.Text([]byte("K/v/"), version), woken)), socket}
+}
 
 func (n Name) start() []byte {
 	return binary.BigEndian.AppendUint32(append(make([]byte, 0, 20), n.prefix...), n.socket)

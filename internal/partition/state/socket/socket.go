@@ -110,6 +110,11 @@ func (s *Socket) CanStart() bool {
 	return candidates > 0 && s.admits() && !s.rests()
 }
 
+// MayLease reports whether the socket lets a new or a woken call from a version's queue start now.
+func (s *Socket) MayLease(woken bool) bool {
+	return s.Stage < Forced && (woken || s.admits() && !s.rests())
+}
+
 // FullItemPlug returns an ITEM plug that leads to a full target, or nil.
 func (s *Socket) FullItemPlug() *messages.PlugTo {
 	for _, p := range s.Config.Plugs {

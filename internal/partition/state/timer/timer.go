@@ -74,6 +74,8 @@ const (
 	DropActorStream Kind = 42 // an actor's notifications or undo log continue to be deleted; target: the stream's number
 	ForgetDeletion  Kind = 43 // the deletion of an actor's notifications is forgotten; target: the deletion's number and the actor's ID
 
+	ResumeStalled Kind = 63 // calls that stalled without their version resume; target: from which position, and the processor's ID
+
 	DropBlob       Kind = 56 // a blob has had no reference for long enough; target: its hash
 	DropChunkBlobs Kind = 57 // a chunk of a dropped value releases its blobs; target: the value's hash and the chunk's index
 	DropUpload     Kind = 58 // an upload expires; target: its ID
