@@ -130,6 +130,7 @@ func (c *change) reportedVersion(node *messages.Object, m *messages.Manifest) *m
 	e.Revision = m.Revision
 	c.save(node)
 	c.saveVersions(s)
+	c.configureProcessor(o)
 	c.placeAfterJoin(node)
 	return nil
 }
