@@ -242,6 +242,7 @@ var systemFields = map[string]string{
 	"processor.restarted":           "noted by the network",
 	"processor.overrides":           "set by task code, function by function",
 	"processor.serving":             "what runs until new code has started",
+	"processor.commit_level":        "set by the network",
 	"processor.proven":              "measured",
 	"processor.given_up":            "measured",
 	"processor.canary_run":          "set by the network",

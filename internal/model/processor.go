@@ -20,6 +20,7 @@ func (c *change) checkNewProcessor(op string, o *messages.Object) *messages.Erro
 	p.Partition, p.Shortfall, p.Restarted = 0, 0, 0
 	p.Serving, p.Proven, p.GivenUp = nil, false, false
 	p.SecretsChanged = 0
+	c.setCommitLevel(nil, p)
 	if FeatureLevel(c) >= messages.LevelApps {
 		p.ManifestRevision, p.ManifestDigest, p.Warnings = 0, "", nil
 	}

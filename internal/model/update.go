@@ -61,6 +61,7 @@ func (c *change) updateObject(op string, o *messages.Object, m *messages.Update)
 	}
 	switch fresh.Kind {
 	case messages.Kind_KIND_PROCESSOR:
+		c.setCommitLevel(o, fresh.GetProcessor())
 		if refusal := c.checkQuotas(op, o, fresh); refusal != nil {
 			return refusal
 		}

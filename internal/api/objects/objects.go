@@ -100,6 +100,7 @@ func (o *Service) Create(ctx context.Context, request *connect.Request[messages.
 	}
 	create := &messages.Create{Object: object}
 	if processor := object.GetProcessor(); processor != nil && object.Kind == messages.Kind_KIND_PROCESSOR && (!processor.BuiltinEcho || len(processor.Overrides) > 0) {
+		processor.CommitLevel = 0 // the model sets it, once all nodes know the field
 		if processor.ResolvedCommit, create.Functions, err = o.inspect(ctx, processor); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subjectOf(object.Kind, object.Name))
 		}
