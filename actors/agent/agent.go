@@ -302,6 +302,7 @@ func (a *agent) reconcile(c actor.Context) {
 	for _, o := range now.Standby {
 		wants = append(wants, want{spares(o.Id), now.spare(o, a.config.CPUs, a.waiting[o.Id]), jobs[spares(o.Id)] != nil})
 	}
+	wants = append(wants, a.wantBeatSlots(now, jobs)...)
 	a.keepBusySlots(c, wants)
 	a.convertSlots(c, now, wants)
 	alive := map[slotKey]bool{}

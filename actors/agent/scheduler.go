@@ -50,6 +50,7 @@ type claim struct {
 	wants    int  // requested CPUs, where wholeCPU is one
 	size     int  // CPUs held while busy or idle
 	reserved bool // the CPU is reserved and never lent
+	beat     bool // the slot runs without a CPU of its own
 	state    claimState
 
 	memory          int64 // the worker's memory limit in bytes; 0 means no limit
@@ -105,18 +106,22 @@ type terms struct {
 	idle     time.Duration
 	size     int   // CPUs per call
 	reserved bool  // the CPU is reserved for the slot
+	beat     bool  // it is a beat slot
 	memory   int64 // the worker's memory limit in bytes; 0 means no limit
 }
 
 // join creates a claim for a slot of a processor.
 func (p *scheduler) join(processor string, t terms) *claim {
+	if t.beat { // it can neither run an awaited call nor exchange workers with the other slots
+		processor = beatOf(processor)
+	}
 	s := p.shares[processor]
 	if s == nil {
 		s = &share{processor: processor}
 		p.shares[processor] = s
 	}
 	s.claims++
-	c := &claim{share: s}
+	c := &claim{share: s, beat: t.beat}
 	p.claims = append(p.claims, c)
 	p.change(c, t)
 	return c
@@ -144,6 +149,9 @@ func (p *scheduler) quit(c *claim, now time.Time) decision {
 // take reports whether a slot may run calls now. If not, the slot is queued and appears in a later
 // decision.
 func (p *scheduler) take(c *claim, now time.Time) (has bool, after decision) {
+	if c.beat {
+		c.state, c.given, c.charged = claimBusy, now, now
+	}
 	switch c.state {
 	case claimBusy:
 		return true, after
@@ -217,7 +225,7 @@ func (p *scheduler) lent(processor string) (n int) {
 
 // mustYield reports whether a slot that just completed a call must yield its CPU to the queue.
 func (p *scheduler) mustYield(c *claim, now time.Time) bool {
-	if len(p.queue) == 0 || c.state != claimBusy || c.reserved {
+	if len(p.queue) == 0 || c.state != claimBusy || c.reserved || c.beat {
 		return false
 	}
 	if last := c.share.weight == 0; last != (p.first().share.weight == 0) {
@@ -345,7 +353,7 @@ func (p *scheduler) charge(c *claim, now time.Time) {
 func (p *scheduler) catchUp(s *share) {
 	least, some := time.Duration(0), false
 	for _, c := range p.claims {
-		if c.state != claimBusy && c.state != claimWaiting || (c.share.weight == 0) != (s.weight == 0) {
+		if c.beat || c.state != claimBusy && c.state != claimWaiting || (c.share.weight == 0) != (s.weight == 0) {
 			continue
 		}
 		if c.share == s {

@@ -7,7 +7,7 @@ import "github.com/elasticcode/flow/messages"
 // old is nil for a new processor.
 func (c *change) setCommitLevel(old *messages.Object, p *messages.Processor) {
 	level := FeatureLevel(c)
-	if level < messages.LevelEarlyVariables || p.BuiltinEcho {
+	if level < messages.LevelEarlyVariables || p.BuiltinEcho || p.RunsExternally() {
 		return
 	}
 	if p.CommitLevel = level; old == nil {

@@ -74,7 +74,7 @@ func countLeases(view kv.View, p *processor.Processor, now int64, b *messages.Ba
 	for _, index := range p.Credits.Busy() {
 		name, _ := slot.Named(view, p.ID, index)
 		l, ok := slot.Load(view, name)
-		if !ok || len(l.Leases) == 0 {
+		if !ok || l.Beat || len(l.Leases) == 0 {
 			continue
 		}
 		b.Running++

@@ -30,12 +30,14 @@ func CanaryCounts(view kv.View, id string, now int64) *messages.CanaryCounts {
 		}
 	}
 	busy := p.Credits.Busy()
-	if !p.Credits.Free() {
-		counts.BusySlots = uint32(len(busy))
-	}
+	full := !p.Credits.Free()
 	for _, index := range busy {
 		name, _ := slot.Named(view, id, index)
-		if l, ok := slot.Load(view, name); ok && len(l.Leases) > 0 && !l.Leases[0].Aborting {
+		l, ok := slot.Load(view, name)
+		if full && !(ok && l.Beat) {
+			counts.BusySlots++
+		}
+		if ok && len(l.Leases) > 0 && !l.Leases[0].Aborting {
 			if rec, ok := call.Get(view, l.Leases[0].Seq); ok && rec.Commit == route.GetCode().GetCommit() {
 				countIfHanging(view, rec, now, counts)
 			}

@@ -245,6 +245,8 @@ func (c *check) credits() {
 		name, ok := slot.Named(c.view, l.Processor, l.Index)
 		c.that(ok && name == l.Name, "slot %v has index %d of processor %s, but that index refers to slot %v", l.Name, l.Index, l.Processor, name)
 		open := p.Config != nil && l.Commit == p.Config.Commit && len(l.Leases) < int(l.Window)
+		c.that(p.Credits.IsFreeBeat(l.Index) == (open && l.Beat), "slot %v has a wrong capacity record for ticks", l.Name)
+		open = open && !l.Beat
 		load, takes := p.Credits.Load(l.Index)
 		c.that(takes == open && (!takes || load == len(l.Leases)), "slot %v holds %d of %d calls, but its capacity record says %d (accepts calls: %v)", l.Name, len(l.Leases), l.Window, load, takes)
 	}
@@ -275,6 +277,7 @@ func (c *check) turns() {
 		slices.Sort(ring)
 		c.that(slices.Equal(ring, rings[p.ID]), "processor %s has sockets %v in its dispatch rotation, but the sockets with runnable calls are %v", p.ID, ring, rings[p.ID])
 		c.that(!p.Leases() || !c.mustDispatch(p) || goesOn[p.ID], "processor %s has a slot with free capacity and a runnable call, but did not dispatch the call", p.ID)
+		c.that(!(p.Leases() && p.CanBeat()) || p.Routes() || goesOn[p.ID], "processor %s has a free beat slot and a tick, but did not dispatch the tick", p.ID)
 		c.that(p.Sockets == sockets[p.ID], "processor %s has a wrong socket count: recorded %d, found %d", p.ID, p.Sockets, sockets[p.ID])
 		delete(rings, p.ID)
 	}

@@ -189,7 +189,7 @@ func (w *waits) noWorker(p *processor.Processor) string {
 	there := false
 	for _, index := range p.Credits.Indexes() {
 		name, _ := slot.Named(w.view, p.ID, index)
-		if l, ok := slot.Load(w.view, name); ok && l.Commit == p.Config.Commit {
+		if l, ok := slot.Load(w.view, name); ok && !l.Beat && l.Commit == p.Config.Commit {
 			if there = true; l.Window > 0 {
 				return ""
 			}

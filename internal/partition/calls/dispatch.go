@@ -20,7 +20,7 @@ func Dispatch(ctx *apply.Context, p *processor.Processor) {
 		(&router{ctx: ctx, p: p}).dispatch()
 		return
 	}
-	for p.Leases() && p.Credits.Free() {
+	for p.Leases() && (p.Credits.Free() || p.TurnToBeat()) {
 		number, ok := p.Turns.Next()
 		if !ok {
 			return

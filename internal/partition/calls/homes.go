@@ -56,7 +56,7 @@ func homeOf(ctx *apply.Context, p *processor.Processor, rec *call.Record, state 
 		name, _ = slot.Named(ctx.Tx, p.ID, index)
 	}
 	l, ok := ctx.Slot(name)
-	if !ok || l.Window == 0 || l.Commit != p.Config.Commit || len(l.Leases) >= messages.MaxWindow || len(l.Leases) == 0 && p.Credits.AtLimit() {
+	if !ok || l.Beat || l.Window == 0 || l.Commit != p.Config.Commit || len(l.Leases) >= messages.MaxWindow || len(l.Leases) == 0 && p.Credits.AtLimit() {
 		return nil
 	}
 	return l

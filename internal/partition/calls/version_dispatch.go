@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/state/socket"
 	"github.com/elasticcode/flow/internal/partition/state/stateindex"
 	"github.com/elasticcode/flow/internal/partition/state/timer"
+	"github.com/elasticcode/flow/messages"
 )
 
 // router is Dispatch for a processor whose calls can need different slots. It reads each call before it
@@ -25,7 +26,7 @@ type router struct {
 
 func (r *router) dispatch() {
 	ctx, p := r.ctx, r.p
-	for p.Leases() && (len(p.VersionQueues) > 0 || p.Turns.Any() && (p.Credits.Free() || len(p.Config.Versions) > 0)) {
+	for p.Leases() && (len(p.VersionQueues) > 0 || p.Turns.Any() && (p.Credits.Free() || p.CanBeat() || len(p.Config.Versions) > 0)) {
 		ctx.FlushCoalesced()
 		if ctx.Leased >= apply.MaxLeases {
 			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})
@@ -72,7 +73,7 @@ func (r *router) serveSocket() (served bool) {
 	}
 	for _, k := range skipped {
 		if k.Leasable() {
-			r.p.Turns.Join(k.Number)
+			r.ctx.JoinTurns(r.p, k)
 		}
 	}
 	return served
@@ -158,6 +159,9 @@ func (r *router) hasSlot(k *socket.Socket, rec *call.Record) bool {
 	}
 	// A user's upgrade to a version without the function must fail, and not wait.
 	runs := !r.p.Lacks(k.Config.Function) || rec.Resumes() && journal.MustLoad(r.ctx.Tx, rec.Seq).Upgrading
+	if runs && !r.p.Credits.Free() && k.Config.Function == messages.CeleryBeatFunction {
+		return r.p.CanBeat()
+	}
 	return runs && !r.limited && r.p.Credits.Free()
 }
 

@@ -97,7 +97,7 @@ func bindSlot(ctx *apply.Context, g *messages.Grant) *slot.Slot {
 		l.Unbind(ctx.Tx)
 		closeCredit(ctx, l)
 	} else {
-		l = &slot.Slot{Name: name}
+		l = &slot.Slot{Name: name, Beat: g.Beat} // a slot never changes its kind
 		ctx.Slots.Add(name, l)
 	}
 	l.Bind(ctx.Tx, g.Processor, ctx.Processor(g.Processor).Credits.Open())

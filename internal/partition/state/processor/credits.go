@@ -33,6 +33,7 @@ type Credits struct {
 	strict bool // no slot takes a call while more slots than the limit hold calls
 
 	versions []versionSlot // by index
+	beat     []uint16      // the beat slots that can take a call, sorted
 }
 
 // Open gives an index to a new slot. It takes no calls until Set says so.
@@ -54,6 +55,7 @@ func (c *Credits) Full() bool {
 // Close gives a slot's index back.
 func (c *Credits) Close(index uint16) {
 	c.closeVersionSlot(index)
+	c.SetBeat(index, false)
 	c.load[index] = none
 	for len(c.load) > 0 && c.load[len(c.load)-1] == none {
 		c.load = c.load[:len(c.load)-1]
@@ -183,11 +185,13 @@ func (c *Credits) Slots() (all, free int) {
 
 // Take gives the slot that holds the fewest calls, so that a call waits behind
 // another only when every slot has one, or as many as may. Among equals they take turns,
-// which spreads calls over nodes.
+// which spreads calls over nodes. If no slot is free, the call must be a tick, and gets a beat slot.
 func (c *Credits) Take() (uint16, bool) {
 	i, ok := c.least()
 	if ok {
 		c.next = (i + 1) % len(c.load)
+	} else if len(c.beat) > 0 {
+		return c.beat[0], true
 	}
 	return uint16(i), ok
 }

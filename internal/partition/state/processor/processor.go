@@ -31,6 +31,7 @@ const (
 	leaving   = 1 << iota
 	pinned    // a number follows; never below feature level 3
 	versioned // the queues and slots of other versions follow; never below LevelExternal
+	beating   // the free beat slots follow; never below LevelBeatSlots
 )
 
 // Running is the status in which a processor's calls are leased.
@@ -94,8 +95,13 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		if flags&versioned != 0 {
 			p.VersionQueues, slots = readVersions(&r)
 		}
+		var beat []uint16
+		if flags&beating != 0 {
+			beat = readBeat(&r)
+		}
 		p.Turns = readTurns(&r)
 		p.Credits = readCredits(&r)
+		p.Credits.beat = beat
 		p.Credits.versions = slots
 	}
 	if !plant.On(plant.LimitNotKept) {
@@ -118,11 +124,17 @@ func (p *Processor) SaveState(tx kv.Tx) {
 	if len(p.VersionQueues)+len(p.Credits.versions) > 0 {
 		flags |= versioned
 	}
+	if len(p.Credits.beat) > 0 {
+		flags |= beating
+	}
 	if b = append(b, flags); p.Pinned != 0 {
 		b = binary.AppendUvarint(b, p.Pinned)
 	}
 	if flags&versioned != 0 {
 		b = p.appendVersions(b)
+	}
+	if flags&beating != 0 {
+		b = appendBeat(b, p.Credits.beat)
 	}
 	b = p.Credits.append(p.Turns.append(b))
 	tx.Set(append([]byte(states), p.ID...), b)

@@ -23,6 +23,7 @@ type Turns struct{ ring []turn }
 type turn struct {
 	socket  uint32
 	deficit int64
+	beat    bool // beat slots may take its calls
 }
 
 // Any says whether a socket has a call to lease.
@@ -39,7 +40,7 @@ func (t *Turns) Sockets() (all []uint32) {
 // Join puts a socket at the end, unless it is there already.
 func (t *Turns) Join(socket uint32) {
 	if t.index(socket) < 0 {
-		t.ring = append(t.ring, turn{socket, quantum})
+		t.ring = append(t.ring, turn{socket: socket, deficit: quantum})
 	}
 }
 
@@ -76,7 +77,11 @@ func (t *Turns) Charge(bytes uint64) {
 func (t *Turns) append(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(len(t.ring)))
 	for _, s := range t.ring {
-		b = binary.AppendUvarint(b, uint64(s.socket))
+		number := uint64(s.socket)
+		if s.beat {
+			number |= beatBit
+		}
+		b = binary.AppendUvarint(b, number)
 		b = binary.AppendVarint(b, s.deficit)
 	}
 	return b
@@ -85,7 +90,8 @@ func (t *Turns) append(b []byte) []byte {
 func readTurns(r *codec.Reader) Turns {
 	var t Turns
 	for range r.Uint() {
-		t.ring = append(t.ring, turn{uint32(r.Uint()), r.Int()})
+		number := r.Uint()
+		t.ring = append(t.ring, turn{uint32(number), r.Int(), number&beatBit != 0})
 	}
 	return t
 }

@@ -26,6 +26,9 @@ const spareBit = 1 << 16
 // fencedBit is set in a stored window that is followed by LostAfter.
 const fencedBit = 1 << 17
 
+// beatBit is set in the stored window of a beat slot.
+const beatBit = 1 << 20
+
 // MaxName is the longest name that a session or a slot may have: its length
 // stands in one byte.
 const MaxName = 255
@@ -42,6 +45,7 @@ type Slot struct {
 	Commit    string // of the code it runs
 	Window    uint32 // calls it may hold; fewer than it holds: no new ones
 	Spare     bool   // it takes a call only when no other slot of its processor is free
+	Beat      bool   // it takes only the ticks of Celery's periodic tasks
 	LostAfter int64  // milliseconds of silence after which its attempts are dead, or 0 if it is not fenced
 	// Leases are in the order in which they were given. The first one that is
 	// not being aborted runs, unless what told its slot of it was lost.
@@ -132,6 +136,9 @@ func (s *Slot) Save(tx kv.Tx) {
 	if s.Spare {
 		window |= spareBit
 	}
+	if s.Beat {
+		window |= beatBit
+	}
 	if s.LostAfter > 0 {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, window|fencedBit), uint64(s.LostAfter))
 	} else {
@@ -154,7 +161,7 @@ func decode(n Name, value []byte) *Slot {
 	r := codec.Reader{What: "slot", Rest: value}
 	s := &Slot{Name: n, Processor: r.Text(), Index: uint16(r.Uint()), Node: r.Text(), Commit: r.Text()}
 	window := r.Uint()
-	s.Window, s.Spare = uint32(window&^(spareBit|fencedBit)), window&spareBit != 0
+	s.Window, s.Spare, s.Beat = uint32(window&^(spareBit|fencedBit|beatBit)), window&spareBit != 0, window&beatBit != 0
 	if window&fencedBit != 0 {
 		s.LostAfter = int64(r.Uint())
 	}
