@@ -1,6 +1,7 @@
 package source
 
 import (
+	"errors"
 	"path"
 	"strings"
 
@@ -34,6 +35,11 @@ func findApp(tree *object.Tree, p *messages.Processor) (module, error) {
 		// celery -A also accepts MODULE.ATTRIBUTE.
 		if parent, missing := findModule(tree, &messages.Processor{Module: name[:at], Modulepath: p.GetModulepath()}); missing == nil {
 			found, err = parent, nil
+		}
+	}
+	if errors.Is(err, messages.NotFound) && p.GetModulepath() == "" {
+		if dependency, ok := appInDependency(tree, p, name); ok {
+			return dependency, nil
 		}
 	}
 	if err == nil && found.language != messages.Python {
