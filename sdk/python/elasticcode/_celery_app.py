@@ -26,7 +26,7 @@ from .errors import Refused
 
 _MIN_VERSION = (5, 3)
 _STORE_METHOD = "CeleryResults.get"  # an actor class exists while one of its methods has a socket
-_BEAT_FUNCTION = "celery.beat"
+_BEAT_FUNCTION = "celery.beat"  # nodes recognize this name
 # Celery retries exceptions itself. Flow retries only a call that exceeded a limit of the processor, and that attempt
 # records the failure instead of running the task.
 _RETRY_POLICY = {"retries": 1, "retrydelay": 1, "no_retry": ["BaseException"]}
@@ -118,6 +118,8 @@ def _start(app: Any, manifest: Manifest, queues: list[str]) -> Executor:
     for name, task in app.tasks.items():
         task.__trace__ = trace.build_tracer(name, task, app.loader, hostname, app=app)
     _state._set_task_join_will_block(True)
+    if manifest.options.get("beat_only") == "true":  # it runs no tasks, so it needs no models or connections for them
+        return executor
     signals.worker_process_init.send(sender=None)
 
     def stop() -> None:
@@ -171,8 +173,10 @@ def _add_beat(app: Any, manifest: Manifest) -> None:
 
     def publish(entry: str) -> str:
         """Publishes the task of an entry in beat_schedule."""
-        return _beat.publish(app, entries[entry])
+        return _beat.publish(app, entry, entries[entry])
 
+    if signals.beat_init.receivers:
+        manifest.warn("--beat does not send the signal beat_init; connect its handlers to celeryd_init too")
     manifest.add(_BEAT_FUNCTION, publish)
     for name, entry in sorted(entries.items()):
         manifest.socket(_messages.socket_name(manifest.prefix, "beat", name), _BEAT_FUNCTION, **_beat.socket_fields(app, name, entry))

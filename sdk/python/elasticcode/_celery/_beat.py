@@ -40,12 +40,25 @@ def socket_fields(app: Any, name: str, entry: Mapping[str, Any]) -> dict[str, An
     return {**fields, "cron": " ".join(cron), "timezone": str(app.timezone)}
 
 
-def publish(app: Any, entry: Mapping[str, Any]) -> str:
-    """Publishes an entry's task, and returns its ID."""
+class _Scheduler(beat.Scheduler):
+    """Records the outcome of publishing an entry, which apply_entry() only logs."""
 
-    def evaluated(value: Any) -> Any:
-        return value() if isinstance(value, beat.BeatLazyFunc) else value
+    outcome: Any = None
 
-    args = [evaluated(value) for value in entry.get("args") or ()]
-    kwargs = {name: evaluated(value) for name, value in (entry.get("kwargs") or {}).items()}
-    return str(app.signature(entry["task"], args, kwargs).apply_async(**(entry.get("options") or {})).id)
+    def apply_async(self, *args: Any, **kwargs: Any) -> Any:
+        try:
+            self.outcome = super().apply_async(*args, **kwargs)
+        except beat.SchedulingError as error:
+            self.outcome = error.__context__ or error
+        return self.outcome
+
+
+def publish(app: Any, name: str, entry: Mapping[str, Any]) -> str:
+    """Publishes an entry's task, and returns its ID. It uses Celery's scheduler, which monitors such as Sentry instrument."""
+    options = dict(entry.get("options") or {})
+    options["headers"] = dict(options.get("headers") or {})  # a monitor adds the ID of this tick
+    scheduler = _Scheduler(app, lazy=True)
+    scheduler.apply_entry(beat.ScheduleEntry(name, entry["task"], schedule=entry["schedule"], args=entry.get("args"), kwargs=entry.get("kwargs"), options=options, app=app))
+    if isinstance(scheduler.outcome, BaseException):
+        raise scheduler.outcome
+    return str(getattr(scheduler.outcome, "id", ""))

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import json
+import functools
 import socket
 from collections.abc import Iterator
 from queue import Empty
-from typing import Any
+from typing import Any, Callable
 
 from click import ClickException
+from kombu.matcher import match
 from kombu.transport import TRANSPORT_ALIASES, virtual
 
 from .._transport import _client
@@ -42,6 +43,25 @@ class NotSupported(FlowError, NotImplementedError, ClickException):
         ClickException.__init__(self, message)  # the `celery` command prints such an error without a traceback
 
 
+class _Declared:
+    """The result of declaring a queue. It counts the tasks on first use, because every publisher declares its queues."""
+
+    consumer_count = 0  # as with Redis
+
+    def __init__(self, queue: str, size: Callable[[str], int]) -> None:
+        self.queue, self._size = queue, size
+
+    @functools.cached_property
+    def message_count(self) -> int:
+        return self._size(self.queue)
+
+    def __getitem__(self, index: Any) -> Any:
+        return self.queue if index == 0 else (self.queue, self.message_count, self.consumer_count)[index]
+
+    def __len__(self) -> int:
+        return 3
+
+
 class Channel(virtual.Channel):
     def prepare_message(self, body: Any, priority: Any = None, content_type: Any = None, content_encoding: Any = None, headers: Any = None, properties: Any = None) -> Any:
         message = super().prepare_message(body, priority, content_type, content_encoding, headers, properties)
@@ -54,7 +74,9 @@ class Channel(virtual.Channel):
         if exchange == _EVENTS:  # task_send_sent_event must not make every publish fail
             return
         if exchange and exchange.endswith(_CONTROL):
-            return self._control(self.Message(self._encoded(message, "", routing_key), channel=self).decode())
+            command = self.Message(self._encoded(message, "", routing_key), channel=self)
+            command.accept = {command.content_type}  # this process has just encoded it, so even pickle is safe
+            return self._control(command.decode())
         if "task" not in message["headers"]:
             raise NotSupported("task protocol 1, or messages that are not tasks", "task_protocol = 2 and a result backend other than rpc://")
         queues = sorted(self._lookup(exchange, routing_key)) if exchange else [routing_key]
@@ -97,14 +119,26 @@ class Channel(virtual.Channel):
     def _delete(self, queue: str, *args: Any, **kwargs: Any) -> None:
         _replies.pop(queue, None)
 
+    def queue_declare(self, queue: str | None = None, passive: bool = False, **_: Any) -> Any:
+        if passive or not queue:
+            return super().queue_declare(queue, passive)
+        return _Declared(queue, self._size)
+
+    def _size(self, queue: str) -> int:
+        request = {"states": ["queued"], "rows": 1}
+        return sum(int(_client.current().ask("Tasks/ListCalls", {**request, "socket": name}).get("total", 0)) for name in self._sockets(queue))
+
     def _purge(self, queue: str) -> int:
-        prefix, count = self._prefix, 0
+        return sum(map(_cancellation.purge, self._sockets(queue)))
+
+    def _sockets(self, queue: str) -> Iterator[str]:
+        """Yields the names of a queue's sockets."""
+        prefix = self._prefix
         processors = {found[field] for found in self._processors() for field in ("id", "name")}
         for found in _objects("KIND_SOCKET"):
             settings = found["socket"]
             if settings.get("processor") in processors and found["name"] == prefix + _messages.socket_name(prefix, queue, settings.get("function", "")):
-                count += _cancellation.purge(found["name"])
-        return count
+                yield found["name"]
 
     def _control(self, command: dict[str, Any]) -> None:
         method, arguments = command["method"], command["arguments"]
@@ -119,8 +153,11 @@ class Channel(virtual.Channel):
             raise NotSupported(f"the control command {method}", _ALTERNATIVES.get(method, "flowcli or the web UI"))
         if to := command.get("reply_to"):
             names = self._responders(command.get("destination"))
+            if command.get("pattern") and command.get("matcher") and not command.get("destination"):
+                names = [name for name in names if match(name, command["pattern"], command["matcher"])]
+            # Kombu passes on a body of this type unchanged, so accept_content cannot reject it.
             _replies[f"{to['routing_key']}.{to['exchange']}"] = [
-                self._encoded(self.prepare_message(json.dumps({name: answer}), 0, "application/json", "utf-8", {"ticket": command["ticket"]}), "", "") for name in names
+                self.prepare_message({name: answer}, 0, "application/data", "binary", {"ticket": command["ticket"]}, {"delivery_tag": ""}) for name in names
             ]
 
     def _responders(self, destinations: list[str] | None) -> list[str]:

@@ -15,6 +15,7 @@ from celery.worker import state
 from kombu.serialization import prepare_accept_content
 from kombu.utils import json
 
+from .. import _worker
 from ..call import Call, this_call
 from . import _cancellation, _messages
 from ._time_limits import HardLimit, TimeLimits, caused_crash
@@ -81,6 +82,7 @@ class Executor:
         except exceptions.TaskRevokedError:  # it expired just now
             self._result = "expired"
         except HardLimit as limit:
+            _worker.retire()  # only the end of the process stops the task's threads and child processes
             self._timed_out(request, *limit.args)
         except exceptions.Reject as error:
             self._error = error
@@ -88,6 +90,7 @@ class Executor:
         except (SystemExit, KeyboardInterrupt, MemoryError) as error:
             if isinstance(error, SystemExit) and error.code == 128 + signal.SIGTERM:
                 raise  # the node stops this attempt
+            _worker.retire()
             self._lost(request, f"the task raised {error!r}")
 
     def _report_earlier_attempt(self, request: Any, call: Call) -> None:
@@ -103,8 +106,24 @@ class Executor:
             self._lost(request, "the worker crashed")
 
     def _timed_out(self, request: Any, limit: object) -> None:
-        self._error = exceptions.TimeLimitExceeded(limit)
-        request.on_timeout(False, limit)
+        """Records a hard time limit, and sends task_failure once. Only recent versions of Celery send it in on_timeout()."""
+        signalled = []
+
+        def note(task_id: str = "", **_: Any) -> None:
+            signalled.append(task_id)
+
+        signals.task_failure.connect(note)
+        try:
+            raise exceptions.TimeLimitExceeded(limit)
+        except exceptions.TimeLimitExceeded as error:
+            self._error, info = error, ExceptionInfo()
+            request.on_timeout(False, limit)
+            if request.id not in signalled:
+                signals.task_failure.send(
+                    sender=request.task, task_id=request.id, exception=error, args=request.args, kwargs=request.kwargs, traceback=info.traceback, einfo=info
+                )
+        finally:
+            signals.task_failure.disconnect(note)
 
     def _lost(self, request: Any, reason: str) -> None:
         """Lets Celery decide whether a task that ended its process fails or is requeued."""

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
+import threading
 from collections import deque
 from collections.abc import Mapping
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from typing import Any, Callable
 
 from celery import canvas
@@ -17,6 +19,7 @@ from . import _messages
 _MAX_UNSENT = 8192  # messages, since a group can be a long generator
 # Celery prepares a message about as fast as a node stores one, so messages sent one by one would share few log entries.
 _BURST = 64
+_MAX_HOLD = 0.05  # seconds, because a generator can pause between tasks, or wait for an earlier one
 
 
 class _Buffer:
@@ -26,18 +29,40 @@ class _Buffer:
         self._attempts = attempts
         self._held: deque[tuple[str, Mapping[str, Any], str]] = deque()
         self._waits: deque[Callable[[], None]] = deque()
+        self._lock = threading.Lock()  # keeps the messages in order while the timer's thread releases them
+        self._timer: threading.Timer | None = None
 
     def add(self, prefix: str, message: Mapping[str, Any], key: str) -> None:
         self._held.append((prefix, message, key))
         if len(self._held) >= _BURST:
             self.release()
+        elif self._timer is None:
+            self._timer = timer = threading.Timer(_MAX_HOLD, copy_context().run, (self._release_late,))
+            with contextlib.suppress(RuntimeError):  # no thread can start while the interpreter exits
+                timer.start()
         if len(self._waits) > _MAX_UNSENT:
             self.wait(keep=_MAX_UNSENT // 2)
 
     def release(self) -> None:
         """Starts to send the messages that are held."""
-        while self._held:
-            self._waits.append(_messages.begin_send(*self._held.popleft(), self._attempts))
+        with self._lock:
+            while self._held:
+                self._waits.append(_messages.begin_send(*self._held[0], self._attempts))
+                self._held.popleft()
+
+    def _release_late(self) -> None:
+        self._timer = None
+        with contextlib.suppress(Exception):  # the message stays, so the caller's thread gets the error
+            self.release()
+
+    def close(self) -> None:
+        """Sends the remaining messages, and waits for all of them."""
+        if timer := self._timer:
+            timer.cancel()
+        try:
+            self.release()
+        finally:
+            self.wait()
 
     def wait(self, keep: int = 0) -> None:
         """Waits for all but the newest messages, and raises the first error as Celery would."""
@@ -88,9 +113,6 @@ def install() -> None:
             return apply_async(self, *args, **options)
         finally:
             _buffer.reset(token)
-            try:
-                buffer.release()
-            finally:
-                buffer.wait()
+            buffer.close()
 
     canvas.group.apply_async = buffered

@@ -6,10 +6,13 @@ import ctypes
 import faulthandler
 import functools
 import signal
+import sys
 import threading
-from typing import Callable, NoReturn
+from types import FrameType
+from typing import Any, Callable, NoReturn
 
 from celery import exceptions
+from celery.app import trace
 
 _KILL_DELAY = 5.0  # seconds after the hard time limit at which a task that has not stopped ends its process
 _REAL_TIME = hasattr(signal, "SIGRTMIN")  # macOS has neither real-time signals nor timer_create()
@@ -75,6 +78,28 @@ def _timers() -> tuple[_Timer | _ThreadTimer, _Timer | _ThreadTimer]:
     return timer(_RAISE_SIGNAL), timer(_KILL_SIGNAL)
 
 
+def _raise_in_tracer(frame: FrameType | None, limit: float | None) -> None:
+    """Raises HardLimit again when control returns to Celery's tracer, because a task can catch the first one.
+
+    The tracer would otherwise store a success and continue the chain. It has no hook before that point, so this function
+    uses the interpreter's hook for debuggers.
+    """
+
+    def on_event(_frame: FrameType, event: str, _argument: object) -> Any:
+        if event == "line":
+            raise HardLimit(limit)
+        return on_event
+
+    tracer = None
+    while frame is not None:
+        if frame.f_globals is vars(trace) and frame.f_code.co_name == "trace_task":
+            tracer = frame  # the outermost one counts, because a task can call another with apply()
+        frame = frame.f_back
+    if tracer is not None:
+        tracer.f_trace = on_event
+        sys.settrace(lambda *_: None)
+
+
 class TimeLimits:
     """Raises SoftTimeLimitExceeded and then HardLimit in the running task. If C code ignores both, it kills the process."""
 
@@ -94,9 +119,10 @@ class TimeLimits:
         self._raise.set(0)
         self._kill.set(0)
 
-    def _expire(self, *_: object) -> NoReturn:
+    def _expire(self, _: int, frame: FrameType | None) -> NoReturn:
         soft, self._soft = self._soft, None
         if not soft:
+            _raise_in_tracer(frame, self._hard)
             raise HardLimit(self._hard)
         if self._hard:
             self._raise.set(self._hard - soft)

@@ -22,7 +22,7 @@ PROJECT = Path(__file__).parent / "project"
 sys.path[:0] = [str(ROOT / "sdk/python"), str(PROJECT)]
 
 import shop  # noqa: E402
-from celery import Celery, chord, exceptions, group, schedules  # noqa: E402
+from celery import Celery, beat, chord, exceptions, group, schedules  # noqa: E402
 from celery.app.task import Context  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
 
@@ -174,6 +174,20 @@ class Tasks(unittest.TestCase):
             if starts := file.exists() and file.read_text():
                 break
         self.assertEqual(starts, ".")
+        return result
+
+    def test_a_task_cannot_outlive_its_time_limit(self):
+        for then_raise in (False, True):
+            result = self.fails_once_at_its_time_limit(shop.catches_everything.s(then_raise).set(link=shop.note.si("linked")).delay)
+            until(lambda result=result: not (running.events / f"process-{result.id}").exists())
+            self.assertEqual([(running.events / f"{event}-{result.id}").read_text() for event in ("cleaned", "task_failure")], [".", "."])
+            self.assertEqual(len(ask("Tasks/ListCalls", tags=[f"celery_root={result.id}"])["calls"]), 1)
+
+    def test_a_time_limit_sends_task_failure_if_celery_does_not(self):
+        request = mock.Mock(id="silent", task=shop.add)  # like a request of Celery 5.5
+        with mock.patch.object(shop, "record") as record:
+            _celery_app.Executor(shop.app, "host", "")._timed_out(request, 1)
+        record.assert_called_once_with("task_failure-silent")
 
     def test_a_task_in_c_code_fails_once_at_its_time_limit(self):
         self.fails_once_at_its_time_limit(shop.stuck_in_c.delay)
@@ -422,6 +436,14 @@ class Groups(unittest.TestCase):
         with mock.patch.object(_groups, "_MAX_UNSENT", 4):
             self.assertEqual(group(shop.add.s(n, 1) for n in range(12))().get(TIMEOUT), list(range(1, 13)))
 
+    def test_a_generator_can_wait_for_its_first_task(self):
+        def header():
+            yield shop.note.si("first-member")
+            yield from (shop.same.s(n) for n in range(2))  # Celery reads ahead
+            recorded("first-member")
+
+        self.assertEqual(chord(header(), shop.same.s())().get(TIMEOUT), [None, 0, 1])
+
     def test_an_unknown_member_raises_in_the_caller(self):
         with self.assertRaisesRegex(NotFound, "-Q other"):
             group(shop.add.s(1, 2), shop.add.s(1, 2).set(queue="other"))()
@@ -470,7 +492,10 @@ class Control(unittest.TestCase):
         kept = shop.add.apply_async((1, 2), countdown=3600)
         purged = [shop.add.apply_async((1, 2), countdown=3600, queue="mail") for _ in range(260)]
         with shop.app.connection() as connection:
-            self.assertEqual(connection.default_channel.queue_purge("mail"), len(purged))
+            channel = connection.default_channel
+            self.assertEqual([tuple(channel.queue_declare("mail", passive)) for passive in (True, False)], [("mail", len(purged), 0)] * 2)
+            self.assertEqual(channel.queue_purge("mail"), len(purged))
+            self.assertEqual(channel.queue_declare("mail").message_count, 0)
         self.assertEqual([calls_of(result.id)[0]["state"] for result in (kept, purged[0])], ["queued", "cancelled"])
 
     def test_ping(self):
@@ -478,6 +503,15 @@ class Control(unittest.TestCase):
         self.assertEqual(shop.app.control.ping([here], timeout=TIMEOUT), [{here: {"ok": "pong"}}])
         self.assertEqual(shop.app.control.ping(limit=1, timeout=TIMEOUT), [{"celery@shop": {"ok": "pong"}}])
         self.assertEqual(shop.app.control.ping(["celery@other"], timeout=0.01), [])
+        self.assertEqual(shop.app.control.ping(pattern="*@other", matcher="glob", timeout=0.01), [])
+        self.assertTrue(shop.app.control.ping(pattern="*@shop", matcher="glob", limit=1, timeout=TIMEOUT))
+
+    def test_commands_work_with_pickle(self):
+        with Celery(broker="elasticcode://", set_as_current=False, changes={"task_serializer": "pickle", "accept_content": ["pickle"]}) as app:
+            self.assertEqual(app.control.ping(limit=1, timeout=TIMEOUT), [{"celery@shop": {"ok": "pong"}}])
+            result = shop.add.apply_async((1, 2), countdown=3600)
+            app.control.revoke(result.id)
+        self.assertRaises(exceptions.TaskRevokedError, result.get, TIMEOUT)
 
     def test_a_processor_responds_while_it_replaces_a_worker(self):
         processor = ask("Objects/Get", kind="KIND_PROCESSOR", name="shop")["object"]
@@ -511,6 +545,29 @@ class Deployment(unittest.TestCase):
         recorded("beat")
         nightly = socket("beat.nightly")
         self.assertEqual((nightly["cron"], nightly["timezone"]), ("30 2 * * 1,2,3", "Europe/Berlin"))
+
+    def test_beat_publishes_while_all_workers_are_busy(self):
+        def published():
+            return int(ask("Tasks/ListCalls", socket="celery.shop.note", states=["queued"]).get("total", 0))
+
+        for result in [shop.sleeps.delay() for _ in range(min(2, len(os.sched_getaffinity(0))))]:
+            self.addCleanup(result.revoke, terminate=True)
+            recorded(f"began-{result.id}")
+        before = published()
+        until(lambda: published() >= before + 2)
+
+    def test_beat_publishes_through_celerys_scheduler(self):
+        apply_entry, entry = beat.Scheduler.apply_entry, {"task": "shop.where", "schedule": 5, "options": {"headers": {}}}
+
+        def monitored(scheduler, entry):
+            entry.options["headers"]["tenant"] = f"{entry.name} {entry.schedule.seconds}"
+            apply_entry(scheduler, entry)
+
+        with mock.patch.object(beat.Scheduler, "apply_entry", monitored):
+            task_id = _beat.publish(shop.app, "report", entry)
+        self.assertEqual(shop.app.AsyncResult(task_id).get(TIMEOUT), ["mail", "report 5.0"])
+        self.assertEqual(entry["options"], {"headers": {}})
+        self.assertRaises(NotFound, _beat.publish, shop.app, "report", {**entry, "task": "shop.missing"})
 
     def test_beat_names_an_entry_that_cron_cannot_express(self):
         for schedule in (0.5, schedules.crontab(day_of_week="1", day_of_month="1-7")):

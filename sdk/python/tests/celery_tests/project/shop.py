@@ -3,6 +3,7 @@
 import ctypes
 import os
 import signal
+import threading
 import time
 from pathlib import Path
 
@@ -49,6 +50,11 @@ def ready(**_):
 @signals.task_revoked.connect
 def revoked(request, terminated, **_):
     record(f"revoked-{request.id}-{terminated}")
+
+
+@signals.task_failure.connect
+def failed(task_id, **_):
+    record(f"task_failure-{task_id}")
 
 
 @app.task
@@ -116,6 +122,19 @@ def stuck_in_c(self):
     mutex = ctypes.create_string_buffer(128)
     for _ in range(2):
         ctypes.PyDLL(None).pthread_mutex_lock(mutex)
+
+
+@app.task(bind=True, time_limit=0.3)
+def catches_everything(self, then_raise):
+    try:
+        threading.Thread(target=time.sleep, args=(600,)).start()
+        Path(os.environ["SHOP_EVENTS"], f"process-{self.request.id}").symlink_to(f"/proc/{os.getpid()}")
+        record(f"began-{self.request.id}")
+        time.sleep(600)
+    except BaseException:
+        record(f"cleaned-{self.request.id}")
+        if then_raise:
+            raise KeyError("pen") from None
 
 
 @app.task(soft_time_limit=0.5)
