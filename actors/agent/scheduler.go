@@ -158,11 +158,11 @@ func (p *scheduler) take(c *claim, now time.Time) (has bool, after decision) {
 	case claimWaiting:
 		return false, after
 	case claimIdle:
-		if c.memory == 0 || c.reserved || c.worker && len(p.queue) == 0 && !p.lacksMemory(c) {
+		if c.size == c.wants && (c.memory == 0 || c.reserved || c.worker && len(p.queue) == 0 && !p.lacksMemory(c)) {
 			c.state, c.given, c.charged = claimBusy, now, now
 			return true, after
 		}
-		p.free += c.size // the slot holds a CPU but may have to wait for memory
+		p.free += c.size // the slot holds a CPU, but needs another size or may have to wait for memory
 	}
 	p.chargeAll(now)
 	p.catchUp(c.share)

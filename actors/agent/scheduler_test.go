@@ -293,3 +293,28 @@ func TestWaitingForACPUIsCounted(t *testing.T) {
 		t.Errorf("b waited for 3 s, and %s is counted", w.waited)
 	}
 }
+
+func TestAnIdleSlotAdoptsANewSizeWithItsNextCall(t *testing.T) {
+	p, now, quarter := newScheduler(1), time.Now(), terms{weight: defaultWeight, size: wholeCPU / 4}
+	old := p.join("p", terms{weight: defaultWeight, size: wholeCPU})
+	p.take(old, now)
+	p.rest(old, now)
+	p.change(old, quarter)
+	for i, c := range []*claim{old, p.join("p", quarter), p.join("p", quarter), p.join("p", quarter)} {
+		if has, _ := p.take(c, now); !has {
+			t.Fatalf("only %d of 4 calls run", i)
+		}
+	}
+}
+
+func TestABusySlotAdoptsANewSizeBetweenCalls(t *testing.T) {
+	p, now := newScheduler(1), time.Now()
+	old := p.join("p", terms{weight: defaultWeight, size: wholeCPU})
+	p.take(old, now)
+	quarter := terms{weight: defaultWeight, size: wholeCPU / 4}
+	p.change(old, quarter)
+	p.take(p.join("p", quarter), now)
+	if !p.mustYield(old, now.Add(timeSlice)) {
+		t.Error("the slot keeps a whole CPU")
+	}
+}
