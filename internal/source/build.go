@@ -24,6 +24,7 @@ type builder struct {
 	scratch  string   // a directory of the build's own, removed after it
 	install  []string // argv before what is to be installed
 	tool     string   // "uv" while install runs the node's copy of uv
+	site     string   // the environment's folder with the project's packages, unless they run from the checkout
 	secrets  Secrets
 	apart    *apart
 }
@@ -151,6 +152,9 @@ var editable = regexp.MustCompile(`(?m)^\s*(-e|--editable)\b`)
 // besideRequirements gives the repository's files, some of which requirements may name. Folders are built where they
 // lie, and a build that runs apart may not write into the checkout: it gets a copy, which goes with the build.
 func (b *builder) besideRequirements() (string, error) {
+	if b.needs.Build != nil && editable.MatchString(b.needs.Requirements) { // they must lead to the files that workers use
+		return b.copyForBuild()
+	}
 	if b.apart == nil || standAlone(b.needs.Requirements) && standAlone(b.needs.Constraints) || editable.MatchString(b.needs.Requirements) {
 		return b.checkout.dir, nil
 	}

@@ -26,6 +26,7 @@ type checkout struct {
 	key    string // of the repository
 	mirror string // its directory; empty: there is no git program to read it with
 	notes  []string
+	level  uint32 // Processor.CommitLevel
 }
 
 // checkout gives a processor's commit on disk, and where its module is there.
@@ -53,7 +54,7 @@ func (s *Source) checkoutFrom(ctx context.Context, repository string, p *message
 		found, err = findCode(tree, p)
 		return err
 	})
-	c.module = found
+	c.module, c.level = found, p.GetCommitLevel()
 	return c, err
 }
 

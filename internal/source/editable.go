@@ -57,15 +57,23 @@ func (b *builder) makeEditable() error {
 		if !slices.ContainsFunc(files, func(file string) bool { return !sameFile(filepath.Join(from, file), filepath.Join(site, file)) }) {
 			if b.needs.Metadata != "" {
 				b.linked, from = path.Join(".", b.needs.Package, root), sharedLink
+			} else if b.needs.Build != nil {
+				from = filepath.Join(b.dir, builtCheckout, filepath.FromSlash(b.needs.Package), root)
 			}
 			return linkCheckout(installed, within, from, files)
 		}
 	}
+	b.site = within
+	return b.completePackages(sources, installed)
+}
+
+// completePackages copies the files that the installed packages lack from their sources.
+func (b *builder) completePackages(sources, installed *os.Root) error {
 	for _, name := range b.packages {
 		for _, root := range roots {
 			from := path.Join(b.needs.Package, root, name)
 			if info, err := sources.Stat(from); err == nil && info.IsDir() {
-				if err := copyMissing(sources, from, installed, filepath.Join(within, name)); err != nil {
+				if err := copyMissing(sources, from, installed, filepath.Join(b.site, name)); err != nil {
 					return err
 				}
 				break

@@ -102,7 +102,7 @@ func (e engine) pin(ctx context.Context, name string) (string, error) {
 	if err != nil {
 		if err := e.pull(ctx, name); err != nil {
 			return "", messages.Errorf(messages.NotFound, "find image", name, "the image is not on this node, and %v", err).
-				WithHint("build or load the image on each node, or choose another with --container-image")
+				WithHint("push the image to a registry, or load it on each node and pass its ID as --container-image sha256:ID")
 		}
 		if found, err = e.image(ctx, name); err != nil {
 			return "", messages.Errorf(messages.Unavailable, "find image", name, "%v", err)
@@ -111,10 +111,14 @@ func (e engine) pin(ctx context.Context, name string) (string, error) {
 	return found, nil
 }
 
-// pull downloads an image. Images that podman built are named localhost/NAME and are in no
-// registry.
+// isLocalImage reports whether a name is in no registry. Images that podman built are named localhost/NAME.
+func isLocalImage(name string) bool {
+	return strings.HasPrefix(name, "localhost/") || strings.HasPrefix(name, "sha256:")
+}
+
+// pull downloads an image.
 func (e engine) pull(ctx context.Context, name string) error {
-	if strings.HasPrefix(name, "localhost/") || strings.HasPrefix(name, "sha256:") {
+	if isLocalImage(name) {
 		return errors.New("an image whose name starts with localhost/ or sha256: cannot be pulled from a registry")
 	}
 	if _, err := e.ask(ctx, buildLimit, "pull", "--quiet", name); err != nil {
@@ -140,12 +144,14 @@ func (e engine) image(ctx context.Context, name string) (string, error) {
 	if at := strings.LastIndex(bare, ":"); at > strings.LastIndex(bare, "/") {
 		bare = bare[:at]
 	}
-	digests := found[0].RepoDigests // an image may have several names
+	// An image may have several names. Saving and loading it keeps its ID but not its digests, so
+	// those help only if other nodes can pull it.
+	digests := slices.DeleteFunc(found[0].RepoDigests, func(d string) bool { return isLocalImage(d) || isLocalImage(name) })
 	if at := slices.IndexFunc(digests, func(d string) bool { return strings.HasPrefix(d, bare+"@") }); at >= 0 {
 		return digests[at], nil
 	}
 	if len(digests) > 0 {
 		return digests[0], nil
 	}
-	return "sha256:" + strings.TrimPrefix(found[0].ID, "sha256:"), nil // built locally by docker, so it has no other digest
+	return "sha256:" + strings.TrimPrefix(found[0].ID, "sha256:"), nil
 }

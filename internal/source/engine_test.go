@@ -58,6 +58,11 @@ func TestDockerIsTheFallbackForPodman(t *testing.T) {
 			t.Errorf("the image is %q %v", image, err)
 		}
 	}
+	for _, name := range []string{"localhost/orders:7", "sha256:aa"} { // a copy of such an image has only the same ID
+		if image, err := e.pin(t.Context(), name); err != nil || image != "sha256:aa" {
+			t.Errorf("%s is pinned as %q %v", name, image, err)
+		}
+	}
 	log, err := os.ReadFile(e.path + ".log")
 	if err != nil || strings.Count(string(log), "pull --quiet shop/orders:7\n") != 1 {
 		t.Errorf("docker was asked: %s%v", log, err)

@@ -38,6 +38,7 @@ type needs struct {
 	Local        string            `json:",omitempty"` // requirements for the project's dependencies in the checkout, relative to Package
 	Metadata     string            `json:",omitempty"` // replaces Commit in a shared install; see metadataDigest
 	Secrets      map[string]string `json:",omitempty"` // Secrets.IDs
+	Build        *pythonBuild      `json:",omitempty"`
 
 	project bool   // it is a package, which is installed
 	locked  bool   // Constraints has the versions of uv.lock
@@ -56,7 +57,9 @@ func (s *Source) environment(ctx context.Context, p *messages.Processor, python 
 	if err != nil {
 		return environment{}, err
 	}
-	if IsDevelopment(p.GetGitrepo()) {
+	if p.GetBuild() != "" {
+		n.Repository, n.Commit, n.Build = c.key, c.commit, buildOf(p, c)
+	} else if IsDevelopment(p.GetGitrepo()) {
 		if e, ok, err := s.sharedEnvironment(ctx, n, c, progress); ok || err != nil {
 			return e, err
 		}
@@ -112,6 +115,9 @@ func (s *Source) environmentFor(ctx context.Context, n needs, c checkout, progre
 	}
 	b.apart = s.apart(b.scratch, []string{b.scratch, e.dir}, reads)
 	err = b.build(ctx, s)
+	if err == nil && n.Build != nil {
+		err = b.runBuildCommand(ctx, s)
+	}
 	if err == nil {
 		err = b.apart.end()
 	}
@@ -136,7 +142,7 @@ func (s *Source) needsOf(p *messages.Processor, python interpreter, c checkout) 
 		return n, err
 	}
 	project, err := readProject(c)
-	if err != nil {
+	if err != nil && !(project.unsupported && r.text != "") { // the requirements then replace its dependencies
 		return n, err
 	}
 	n.Requirements, n.Constraints = r.text, r.constraints

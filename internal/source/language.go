@@ -52,6 +52,13 @@ func (l python) prepare(ctx context.Context, p *messages.Processor, c checkout, 
 	}
 	e.Notes = append(e.Notes, made.notes...)
 	e.Notes = append(e.Notes, l.ignoredTasks(ctx, p, c)...)
+	e.Notes = append(e.Notes, l.ignoredSettings(p, c)...)
+	if p.GetBuild() != "" {
+		if c.dir, err = made.builtCheckout(c); err != nil {
+			return buildFailure(c, err)
+		}
+		e.Dir = c.dir
+	}
 	e.Env = made.variables(c)
 	e.Interpreter, e.Paths, e.ModulePath, e.Overrides = made.interpreter(), made.paths(c), c.module.byFile(), p.GetOverrides()
 	return nil

@@ -82,7 +82,7 @@ func TestScriptsAndBuildRunIsolatedInACopy(t *testing.T) {
 func TestBuildCommandIsPartOfTheEnvironment(t *testing.T) {
 	t.Parallel()
 	_, s := newRegistry(t)
-	r := newRepository(t, map[string]string{"jobs.js": "exports.f = () => require('./made.json')", "other.py": ""})
+	r := newRepository(t, map[string]string{"jobs.js": "exports.f = () => require('./made.json')", "other.sh": ""})
 	p := r.processor("jobs")
 	for _, want := range []string{"1", "2"} {
 		p.Build = "echo " + want + " > made.json"
@@ -97,7 +97,7 @@ func TestBuildCommandIsPartOfTheEnvironment(t *testing.T) {
 	}
 	p.Module = "other"
 	_, _, err := s.Inspect(t.Context(), p)
-	refused(t, err, messages.Invalid, "--build is only for Node.js")
+	refused(t, err, messages.Invalid, "--build is only for Python, Node.js and Go")
 }
 
 func TestPlainPackageIsLockedAndSharedBetweenCommits(t *testing.T) {

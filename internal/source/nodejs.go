@@ -145,6 +145,7 @@ func (l nodejs) prepare(ctx context.Context, p *messages.Processor, c checkout, 
 	if err != nil {
 		return err
 	}
+	e.Notes = append(e.Notes, l.ignoredSettings(p, c)...)
 	e.Interpreter, e.ModulePath, e.Overrides = l.Path, c.module.file, p.GetOverrides()
 	if err := l.source.installNodeProject(ctx, l.interpreter, c, p.GetBuild(), progress, e); err != nil || !isTypeScript(c.module.file) {
 		return err

@@ -23,6 +23,7 @@ type pyproject struct {
 		Name         string              `toml:"name"`
 		Dependencies []string            `toml:"dependencies"`
 		Optional     map[string][]string `toml:"optional-dependencies"`
+		Python       any                 `toml:"requires-python"`
 		Dynamic      []string            `toml:"dynamic"`
 	} `toml:"project"`
 	Build *struct {
@@ -61,7 +62,8 @@ type project struct {
 	requires  string // requirements.txt lines, if it is not a package
 	local     string // a package's requirement lines for dependencies in the checkout
 
-	hasSources bool // a package takes dependencies from an index, repository or URL that only uv reads
+	hasSources  bool // a package takes dependencies from an index, repository or URL that only uv reads
+	unsupported bool // is set with an error: the file is valid, but its dependencies cannot be converted
 }
 
 // requiresFrom returns the requirements with paths relative to another directory.
@@ -102,9 +104,12 @@ func readProject(c checkout) (project, error) {
 			found.local, found.hasSources = strings.Join(local, "\n"), p.hasRemoteSources()
 			return found, nil
 		}
+		if p != nil && c.level >= messages.LevelEarlyVariables { // older commits keep the packages that they have
+			p.dropForeignSources()
+		}
 		lines, err := p.requires(c.dir, folder)
 		if err != nil {
-			return project{}, err
+			return project{unsupported: true}, err
 		}
 		if found.requires = strings.Join(lines, "\n"); found.requires != "" {
 			return found, nil
@@ -158,6 +163,7 @@ func (p *pyproject) requires(dir, folder string) ([]string, error) {
 		return nil, nil
 	}
 	if p.Project != nil && len(p.Project.Dependencies) > 0 {
+		p.selectSources()
 		local, others := localDependencies(dir, folder, p)
 		lines, err := p.fromSources(others)
 		return append(local, lines...), err
@@ -194,7 +200,7 @@ func (p *pyproject) fromSources(dependencies []string) ([]string, error) {
 		}
 		table, ok := source.(map[string]any)
 		if !ok {
-			return nil, cannotRead(name, "multiple sources are not supported for one dependency")
+			return nil, cannotRead(name, "cannot choose one of its sources: markers may only compare sys_platform, platform_system, platform_machine and os_name")
 		}
 		if index, ok := table["index"].(string); ok {
 			for _, i := range p.Tool.UV.Index {

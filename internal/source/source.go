@@ -206,6 +206,7 @@ func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress fu
 		return messages.Environment{}, err
 	}
 	e := messages.Environment{Language: c.module.language, Dir: c.dir, Commit: c.commit, Module: c.module.name, Notes: c.notes}
+	e.EarlyVariables = p.GetCommitLevel() >= messages.LevelEarlyVariables
 	if table := c.module.table; table != nil {
 		e.Edition, e.Root = table.Edition, path.Dir(table.File)
 	}
@@ -240,8 +241,11 @@ func checkBuild(p *messages.Processor, m module) error {
 	if m.language == messages.Go {
 		return checkGoApp(p)
 	}
-	if p.GetBuild() == "" || m.language == messages.NodeJS {
+	if p.GetBuild() == "" || m.language == messages.NodeJS || m.language == messages.Python && !p.GetUseContainer() {
 		return nil
 	}
-	return messages.Errorf(messages.Invalid, "read module", m.name, "--build is only for Node.js modules and Go apps").WithHint("to clear the build command, pass --build ''")
+	if m.language == messages.Python {
+		return messages.Errorf(messages.Invalid, "read module", m.name, "--build is not supported for Python in a container").WithHint("generate the files in the image, and pass --build ''")
+	}
+	return messages.Errorf(messages.Invalid, "read module", m.name, "--build is only for Python, Node.js and Go").WithHint("to clear the build command, pass --build ''")
 }
