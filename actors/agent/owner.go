@@ -435,6 +435,15 @@ func (o *owner) fail(c actor.Context, e Exited) {
 // exitHookTimeout is how long an idle worker of an app has to run the ends of its on_start hooks.
 const exitHookTimeout = 2 * time.Second
 
+// stopIdle stops a worker that runs no call. Apps, and modules with a project table, can have exit hooks.
+func stopIdle(w Worker, env messages.Environment) {
+	if env.App != "" || env.Edition > 0 {
+		w.Terminate(exitHookTimeout)
+	} else {
+		w.Kill()
+	}
+}
+
 // kill ends the worker and waits until its processes are gone, so that the
 // slot's next worker never runs beside it.
 func (o *owner) kill() {
@@ -447,8 +456,8 @@ func (o *owner) kill() {
 	if o.worker == nil {
 		return
 	}
-	if o.env.App != "" && len(o.fed) == 0 {
-		o.worker.Terminate(exitHookTimeout)
+	if len(o.fed) == 0 {
+		stopIdle(o.worker, o.env)
 	} else {
 		o.worker.Kill()
 	}

@@ -197,7 +197,8 @@ func (p *pinnedPool) evict(matches func(*pinnedWorker) bool) {
 	defer p.mu.Unlock()
 	for i := len(p.idle) - 1; i >= 0; i-- {
 		if matches(p.idle[i]) {
-			p.take(i).Kill()
+			w := p.take(i)
+			stopIdle(w, w.code.environment)
 		}
 	}
 }

@@ -63,6 +63,9 @@ func (m *mask) event(e worker.Event) worker.Event {
 		e.Log = m.bytes(e.Log)
 		e.Progress = m.progress(e.Progress)
 		m.failure(e.Failure)
+	case worker.SharedOutput:
+		e.Text = m.bytes(e.Text)
+		return e
 	case worker.Stray:
 		e.Error = string(m.bytes([]byte(e.Error)))
 		return e

@@ -28,3 +28,10 @@ func TestStrayErrorIsLoggedWithItsCallAndWithoutSecrets(t *testing.T) {
 		t.Errorf("the log is %s", log.String())
 	}
 }
+
+func TestSharedOutputIsMasked(t *testing.T) {
+	e := maskOf(map[string]string{"URL": "postgres://joe:pw"}, nil).event(worker.SharedOutput{Text: []byte("using postgres://joe:pw")})
+	if text := string(e.(worker.SharedOutput).Text); !strings.HasPrefix(text, "using ") || strings.Contains(text, "joe:pw") {
+		t.Errorf("the output is %q", text)
+	}
+}

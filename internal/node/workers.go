@@ -84,6 +84,10 @@ func (w workers) Start(ctx context.Context, env messages.Environment, events fun
 		all := make([]agent.Event, 0, len(some))
 		for _, e := range some {
 			e = masked.event(e)
+			if shared, ok := e.(worker.SharedOutput); ok {
+				w.logger.Info("output of concurrent calls", "module", env.Module, "output", string(shared.Text))
+				continue
+			}
 			if stray, ok := e.(worker.Stray); ok {
 				w.logger.Warn("uncaught error outside of a running call", "module", env.Module, "call", stray.Call, "error", stray.Error)
 				continue

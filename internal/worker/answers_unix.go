@@ -2,7 +2,11 @@
 
 package worker
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/elasticcode/flow/messages"
+)
 
 // addPrinted adds to an answer what programs printed that the function ran. Of
 // answers that were read together the first, which is fresh, gets what was printed
@@ -10,7 +14,11 @@ import "bytes"
 func (p *Process) addPrinted(d *Done, first sent, fresh bool) {
 	own := len(d.Log)
 	p.echo.completed(first.seq, d.Log)
-	if fresh {
+	if fresh && p.sharesOutput() {
+		if text := p.printed.take(p.limits.Log); len(text) > 0 && p.launcher.config.External == nil { // an external node has printed it
+			p.events(SharedOutput{Text: text})
+		}
+	} else if fresh {
 		d.Log = joined(d.Log, p.printed.take(p.limits.Log-len(d.Log)))
 	}
 	if len(d.Log) > 0 {
@@ -22,6 +30,17 @@ func (p *Process) addPrinted(d *Done, first sent, fresh bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.logged.add(first, own, len(d.Log)-own)
+}
+
+// sharesOutput reports whether the standard output and error of a Go worker may be those of another
+// call. Go's runner cannot capture them, and custom loggers write there.
+func (p *Process) sharesOutput() bool {
+	if !p.together || p.language != messages.Go {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.sent) > 0
 }
 
 // joined joins what the function printed with what programs that it ran printed.

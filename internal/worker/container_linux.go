@@ -60,6 +60,10 @@ func (p *Process) contain(env messages.Environment, argv []string) ([]string, er
 	if l.config.API != "" {
 		variables = append(variables, "FLOW_API="+l.config.API)
 	}
+	for _, v := range l.deferredVariables(env) { // the engine looks up the values, because command lines are public
+		name, _, _ := strings.Cut(v, "=")
+		variables = append(variables, name)
+	}
 	shown := append([]string{l.runner, p.inputs.dir, env.Dir}, env.Paths...)
 	if env.Packages != "" {
 		shown = append(shown, env.Packages)
@@ -170,7 +174,7 @@ func runContainer() (status int, err error) {
 	for {
 		select {
 		case <-terminate:
-			_, _ = conn.Write([]byte{controlTerminate}) // fails only if it has already exited
+			_, _ = conn.Write([]byte{controlSignal}) // fails only if it has already exited
 		case status := <-ended:
 			return status, nil
 		}
@@ -246,7 +250,8 @@ func inside(argv []string) int {
 		fmt.Fprintf(os.Stderr, "the image has no program %s\n", argv[0])
 		return 127
 	}
-	pid, err := syscall.ForkExec(program, argv, &syscall.ProcAttr{Env: os.Environ(), Files: append([]uintptr{0}, pipes...), Sys: &syscall.SysProcAttr{Setpgid: true}})
+	dir, env := programSettings()
+	pid, err := syscall.ForkExec(program, argv, &syscall.ProcAttr{Dir: dir, Env: env, Files: append([]uintptr{0}, pipes...), Sys: &syscall.SysProcAttr{Setpgid: true}})
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "start %s: %v\n", program, err)
 		return 126

@@ -277,3 +277,11 @@ func TestContainerGetsItsGPUs(t *testing.T) {
 		t.Errorf("got %s %v", d.Result, d.Failure)
 	}
 }
+
+func TestAContainerStartsWithTheProcessorsVariables(t *testing.T) {
+	inEngines(t, func(t *testing.T, c *messages.Container) {
+		checkEarlyPython(t, privateLauncher(t, Limits{}), true, func(env *messages.Environment) {
+			env.Interpreter, env.Container, env.Paths = containedModule(t, c, "").Interpreter, c, append(env.Paths, system...)
+		})
+	})
+}

@@ -83,6 +83,11 @@ type Stray struct {
 	Error string // with its stack trace
 }
 
+// SharedOutput is what a process printed while it ran several calls. It belongs to no call's log.
+type SharedOutput struct{ Text []byte }
+
+func (SharedOutput) event() {}
+
 // Done says how an attempt ended. Outcome is OK, EXCEPTION or BAD_RESULT, or RELEASED: with a
 // Failure for one that Terminate has interrupted, which tells where it stood, without one for an
 // attempt that never began, since Recall came at the same moment. The others (a crash, a time-out)

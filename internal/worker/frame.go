@@ -92,6 +92,10 @@ type hello struct {
 
 	Memory int64 `json:"memory,omitempty"` // the node's --worker-memory in bytes
 
+	// Dir is the worker's own directory, if the interpreter has started in the project's folder instead.
+	Dir      string `json:"dir,omitempty"`
+	Packages string `json:"packages,omitempty"` // as in messages.Environment; set only with Dir
+
 	Restricted bool `json:"restricted,omitempty"` // as in messages.Environment
 
 	App        string   `json:"app,omitempty"` // the kind of app that Module names

@@ -56,8 +56,12 @@ func EnterApart(args []string) int {
 	if err == nil {
 		err = a.dropPrivileges()
 	}
+	dir, env := programSettings()
+	if err == nil && dir != "" {
+		err = os.Chdir(dir)
+	}
 	if err == nil {
-		err = syscall.Exec(args[1], args[1:], applyDeferred(os.Environ()))
+		err = syscall.Exec(args[1], args[1:], env)
 	}
 	fmt.Fprintf(os.Stderr, "cannot start %s in isolation: %v\n", args[1], err)
 	return 1

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 // A function can see neither the node's files nor another processor's worker.
@@ -47,6 +49,7 @@ def writes():
 def dirty():
     open(__file__, "a").write("x")
 `, filepath.Join(data, "network-secret"), os.Getpid(), filepath.Join(data, "workers")))
+	checkEarlyPython(t, l, true, func(env *messages.Environment) { env.Processor, env.Apart = "early", true })
 	var users []string
 	for _, processor := range []string{"one", "two"} {
 		env.Processor, env.Apart = processor, true

@@ -255,7 +255,7 @@ func (l *Launcher) forget(p *Process) {
 	delete(l.running, p)
 }
 
-// Close kills all workers and returns when no process of theirs is left.
+// Close stops all workers and returns when no process of theirs is left.
 func (l *Launcher) Close() error {
 	l.mu.Lock()
 	l.closed = true
@@ -268,7 +268,7 @@ func (l *Launcher) Close() error {
 		if l.config.External != nil { // its shared process outlasts the slots
 			p.Terminate(externalExitGrace)
 		} else {
-			p.Kill()
+			p.shutDown()
 		}
 	}
 	for _, p := range running {

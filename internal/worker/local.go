@@ -149,10 +149,11 @@ func newLocal(ctx context.Context, config LocalConfig, loadOnly bool) (*Local, e
 			return nil, err
 		}
 		arguments, config.Variables = nil, slices.Concat(goVariables(env), config.Variables, []string{"FLOW_GO_HELLO=" + first})
+		home = projectDir(env)
 	}
 	inherited := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "FLOW_") })
 	l.command = exec.CommandContext(ctx, env.Interpreter, arguments...)
-	l.command.Dir, l.command.Env = home, slices.Concat(inherited, config.Variables, []string{fixedHashes})
+	l.command.Dir, l.command.Env = home, slices.Concat(inherited, timeZone(env), config.Variables, []string{fixedHashes})
 	l.command.Stdout, l.command.Stderr, l.command.WaitDelay = config.Output, config.Output, time.Second
 	if config.Stdin != nil {
 		l.command.Stdin = config.Stdin

@@ -204,6 +204,11 @@ func (p *loop) handleEvents(some []Event) {
 			p.release(running{e.Call, e.Attempt}).done(e)
 		case Append:
 			p.runs[running{e.Call, e.Attempt}].emit(e)
+		case SharedOutput:
+			for _, l := range p.runs { // any lane can report it
+				l.emit(e)
+				break
+			}
 		case alone:
 			l := p.release(running{e.of.call, e.of.attempt})
 			o.apart[l.queue[0].Function] = true

@@ -57,3 +57,5 @@ func Watchdog([]string) int {
 	fmt.Fprintln(os.Stderr, "watchdog: workers run on Linux only")
 	return 2
 }
+
+func (*Process) shutDown() {}

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 // patience is how long a watchdog has to end its processes before it is killed
@@ -54,6 +56,7 @@ type Process struct {
 	logged logged // answered works, the latest
 	ending []*time.Timer
 
+	language  string
 	contained bool        // it runs in a container
 	overdue   atomic.Bool // the node killed the watchdog, because it took too long to end the processes
 }
@@ -71,7 +74,11 @@ func (p *Process) Ended() <-chan struct{} { return p.ended }
 // everything after the grace. It does not wait; Exited tells the end.
 func (p *Process) Terminate(grace time.Duration) {
 	p.end("was stopped")
-	_, _ = p.control.Write([]byte{controlTerminate}) // a watchdog that is gone has nothing to end
+	request := byte(controlTerminate)
+	if p.language == messages.Go || p.language == messages.NodeJS { // a second signal would end their cleanup
+		request = controlSignal
+	}
+	_, _ = p.control.Write([]byte{request}) // a watchdog that is gone has nothing to end
 	p.after(grace, p.Kill)
 }
 
@@ -83,6 +90,16 @@ func (p *Process) Kill() {
 		p.overdue.Store(true)
 		_ = p.watchdog.Process.Kill()
 	})
+}
+
+// shutDown stops a worker when the node exits. A shared process outlives its slots, so it has not had
+// time for its cleanup yet.
+func (p *Process) shutDown() {
+	if p.together && p.idle() {
+		p.Terminate(patience)
+	} else {
+		p.Kill()
+	}
 }
 
 // after runs f later, unless the processes are gone by then.

@@ -27,7 +27,7 @@ func (l *Launcher) start(ctx context.Context, env messages.Environment, events f
 		launcher: l, mark: newMark(), limits: l.config.Limits,
 		gone: make(chan struct{}), ended: make(chan struct{}), leave: func() {},
 	}
-	p.together, p.contained = env.Sharing != nil, env.Container != nil
+	p.together, p.contained, p.language = env.Sharing != nil, env.Container != nil, env.Language
 	p.dir = filepath.Join(l.config.Dir, dirPrefix+p.mark.String())
 	if err := os.Mkdir(p.dir, 0o700); err != nil {
 		return nil, startError(env, err)
@@ -170,10 +170,9 @@ func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, er
 	if env.FixedHashes {
 		variables = append(variables, fixedHashes)
 	}
-	if env.Language == messages.Go && p.launcher.config.Relay == "" {
-		if variables = append(variables, Defer(goVariables(env))...); p.apart == nil {
-			variables = append(variables, directVariable+"=1")
-		}
+	deferred := p.launcher.deferredVariables(env)
+	if variables = append(variables, deferred...); p.apart == nil {
+		variables = append(variables, directVariable+"=1")
 	}
 	groupPaths := p.groups.groupPaths(p.mark.group())
 	if groupPaths != "" {
@@ -188,6 +187,7 @@ func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, er
 			return nil, err
 		}
 		variables = environment(os.Environ(), env.Container.Engine, p.mark) // the engine's; the image brings those of functions
+		variables = append(variables, deferred...)
 	case p.apart != nil && p.apart.Space:
 		argv = wrap(p.launcher.config.Space.Self, *p.apart, argv)
 		if !p.apart.Root {
@@ -306,6 +306,9 @@ const devMarker = ".flow-dev"
 func (p *Process) greets(env messages.Environment) hello {
 	h := hello{MaxLog: p.limits.Log - p.limits.Log/shareOfOthers, MaxResult: p.limits.Result, MaxTraceback: p.limits.Traceback,
 		Together: p.together, LogMarks: env.LogMarks, Restricted: env.Restricted, Blobs: p.inputs.dir}
+	if startsEarly(env) {
+		h.Dir, h.Packages = p.dir, env.Packages
+	}
 	if _, err := os.Stat(filepath.Join(env.Dir, devMarker)); err == nil {
 		h.Checked = true
 	}

@@ -22,6 +22,7 @@ import (
 // knows that no process is left.
 const (
 	controlTerminate = 'T'
+	controlSignal    = 'S' // like controlTerminate, but without the reminder
 	controlFence     = 'F' // followed by a deadline of 8 bytes
 	reportStarted    = "started"
 	reportFailed     = "failed"
@@ -42,7 +43,8 @@ const (
 	// spaceVariable instructs a watchdog to start its program in new namespaces. The program does not
 	// inherit it.
 	spaceVariable = "FLOW_SPACE"
-	// startDirVariable names the directory in which the watchdog starts its program.
+	// startDirVariable names the directory in which the user's program starts. Like a deferred variable,
+	// it takes effect only inside the isolation.
 	startDirVariable = "FLOW_START_DIR"
 	// markVariable carries a worker's mark in the environment of its processes.
 	markVariable = "FLOW_WORKER"
@@ -136,10 +138,9 @@ func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups st
 	}
 	carryMark(mark(m))
 	direct := take(directVariable) != ""
-	dir := take(startDirVariable)
-	pid, env := 0, os.Environ()
+	pid, dir, env := 0, "", os.Environ()
 	if direct {
-		env = applyDeferred(env)
+		dir, env = programSettings()
 	}
 	err = startInGroups(groups, func() (err error) {
 		pid, err = syscall.ForkExec(programPath(argv[0]), argv, &syscall.ProcAttr{
@@ -181,8 +182,10 @@ func watch(pid int, control *os.File, groups string) (status syscall.WaitStatus,
 			if b[0] == controlFence && fence.read(control) != nil {
 				return
 			}
-			if b[0] == controlTerminate {
+			if b[0] == controlTerminate || b[0] == controlSignal {
 				_ = syscall.Kill(-pid, syscall.SIGTERM)
+			}
+			if b[0] == controlTerminate {
 				time.AfterFunc(remind, func() { _ = syscall.Kill(pid, syscall.SIGTERM) })
 			}
 		}

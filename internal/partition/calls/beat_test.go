@@ -10,10 +10,10 @@ import (
 func TestBeatSlotTakesOnlyTicksThatNoOtherSlotCanTake(t *testing.T) {
 	w := NewWorld(t)
 	w.Do(&messages.SetFeatureLevel{Level: messages.LevelBeatSlots})
-	w.Do(&messages.ConfigureProcessor{Processor: "p", Name: "p", Commit: "c1", Status: "running", Concurrency: 1})
+	w.Do(&messages.ConfigureProcessor{Processor: "P", Name: "p", Commit: "c1", Status: "running", Concurrency: 1})
 	w.Socket("tasks")
 	w.Socket("ticks", func(s *messages.ConfigureSocket) { s.Function = messages.CeleryBeatFunction })
-	w.Do(&messages.Grant{Session: "n/1", Slot: "beat", Processor: "p", Commit: "c1", Window: 1, Spare: true, Beat: true})
+	w.Do(&messages.Grant{Session: "n/1", Slot: "beat", Processor: "P", Commit: "c1", Window: 1, Spare: true, Beat: true})
 	w.Grant("n/1", "plain", 1)
 	on := func(slot string, started []*messages.Start, name string) *messages.Start {
 		t.Helper()

@@ -2,6 +2,7 @@
 // Runs one module's functions for the node that started this process, like python/runner.py.
 // Requests arrive on file descriptor 3, and responses go to 4. worker/frame.go defines the layouts.
 
+const { join } = require('node:path');
 const { performance } = require('node:perf_hooks'); // the global is a getter
 const elasticcode = require('elasticcode');
 const { BadResult, decodeNumbersAsText, encode } = require('elasticcode/lib/values.cjs');
@@ -26,7 +27,7 @@ const { Strays } = require('./strays.cjs');
  * @typedef {import('./pipe.cjs').Answer} Answer
  * @typedef {import('./strays.cjs').Origin} Origin
  * @typedef {Runner} AnyRunner
- * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, root?: string, home?: string, log_marks?: boolean, checked?: boolean, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
+ * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, dir?: string, root?: string, home?: string, log_marks?: boolean, checked?: boolean, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
  */
 
 /** Thrown by process.exit in a function, to end only the call. */
@@ -60,6 +61,8 @@ class Runner {
   constructor(hello, module) {
     this.hello = hello;
     Object.assign(process.env, hello.variables);
+    // Subprocesses can then require the package elasticcode. Node.js searches this path last.
+    if (hello.dir) process.env.NODE_PATH = [process.env.NODE_PATH, join(__dirname, '..', 'node_modules')].filter(Boolean).join(':');
     this.live = new Live();
     this.log = new Log(hello.max_log, this.live);
     this.module = module;
@@ -132,7 +135,8 @@ class Runner {
   serveBlocking() {
     const until = performance.now() + TURN;
     do {
-      if (process.getActiveResourcesInfo().length > this.resources) return this.listen().resume();
+      // A blocking read would keep the program's own SIGTERM handler from running.
+      if (process.getActiveResourcesInfo().length > this.resources || process.listenerCount('SIGTERM')) return this.listen().resume();
       if (!this.requests.read()) exit(0);
       this.serve(false);
       if (this.socket) return;
@@ -337,6 +341,7 @@ async function main() {
   try {
     /** @type {Hello} */
     const hello = pipe.readHello();
+    if (hello.dir) process.chdir(hello.dir);
     const module = new Module(hello.module, hello.functions ?? {}, hello.programs ?? {});
     await module.prepare(hello.file, hello.paths, hello.overrides ?? []);
     const runner = new Runner(hello, module);

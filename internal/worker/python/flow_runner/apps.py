@@ -46,8 +46,9 @@ class App:
         self.declared: dict[str, list] = {"functions": [], "sockets": [], "warnings": []}
         self.exits = ExitStack()
         self.hotfixes: dict[str, str] = {o["function"]: o["code"] for o in hello.get("overrides", ())}  # not yet applied
-        # The processor's variables are set after the interpreter has started.
-        sys.path[len(self.paths) : len(self.paths)] = filter(None, os.environ.get("PYTHONPATH", "").split(os.pathsep))
+        # Secrets, and the variables of older commits, are set after the interpreter has started.
+        late = [path for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path and not ("dir" in hello and path in sys.path)]
+        sys.path[len(self.paths) : len(self.paths)] = late
         log_info()
         importlib.import_module(".app_" + hello["app"], __package__).load(self)
         hotfixes.check_applied(self.hotfixes)

@@ -6,6 +6,7 @@ import functools
 import os
 import struct
 import time
+from importlib.util import find_spec
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -13,6 +14,16 @@ if TYPE_CHECKING:
 
 NAMES = (b"FLOW_CALL", b"FLOW_TRACKING", b"FLOW_ATTEMPT", b"FLOW_SOCKET")
 TRACE = (b"TRACEPARENT", b"TRACESTATE")  # only a traced call has them
+
+
+def export_paths(hello: dict, bundled: str) -> None:
+    """Lets subprocesses import what only the runner adds to the path: the package elasticcode, and a container's packages."""
+    paths = [path for path in hello["paths"] if "packages" in hello and path.startswith(hello["packages"])]
+    spec = find_spec("elasticcode")
+    if spec and (spec.origin or "").startswith(bundled):  # otherwise it would hide the project's own copy
+        paths.append(bundled)
+    if paths:
+        os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [os.environ.get("PYTHONPATH"), *paths]))
 
 
 def split_trace(target: bytes) -> tuple[bytes, dict[bytes, bytes]]:

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/sdk/go/flow"
+
+	"worker/early"
 )
 
 const step = flow.Socket[any, any]("app.step")
@@ -22,6 +24,9 @@ const step = flow.Socket[any, any]("app.step")
 var secret = os.Getenv("SECRET")
 
 func main() {
+	if os.Getenv("CLEANUP") != "" {
+		defer func() { time.Sleep(300 * time.Millisecond); fmt.Println("cleaned up") }()
+	}
 	flow.Main(
 		flow.HandleTask("same", func(_ context.Context, v any) (any, error) { return v, nil }),
 		flow.HandleTask("says", func(context.Context, flow.None) ([]string, error) { slog.Info("said"); return []string{"é"}, nil }),
@@ -31,6 +36,14 @@ func main() {
 			slog.Info("last words")
 			go panic("in a goroutine")
 			select {}
+		}),
+		flow.HandleTask("folder", func(context.Context, flow.None) (string, error) { return early.Folder, nil }),
+		flow.HandleTask("prints", func(ctx context.Context, waits bool) (any, error) {
+			if fmt.Println("waits:", waits); waits {
+				slog.InfoContext(ctx, "printed")
+				<-ctx.Done()
+			}
+			return nil, nil
 		}),
 		flow.HandleDurable("interpret", interpret),
 		flow.HandleDurable("waits", waits),

@@ -119,9 +119,7 @@ class Executor:
             self._error, info = error, ExceptionInfo()
             request.on_timeout(False, limit)
             if request.id not in signalled:
-                signals.task_failure.send(
-                    sender=request.task, task_id=request.id, exception=error, args=request.args, kwargs=request.kwargs, traceback=info.traceback, einfo=info
-                )
+                signals.task_failure.send(sender=request.task, task_id=request.id, exception=error, args=request.args, kwargs=request.kwargs, traceback=info.traceback, einfo=info)
         finally:
             signals.task_failure.disconnect(note)
 
