@@ -32,7 +32,7 @@ func (c *check) versions() {
 		for _, l := range c.slots {
 			if l.Processor == p.ID {
 				version, leases := p.VersionLoad(l.Index)
-				open := p.HasNode(l.Commit) && len(l.Leases) < int(l.Window)
+				open := !l.Beat && p.HasNode(l.Commit) && len(l.Leases) < int(l.Window)
 				c.that(!open && version == "" || open && version == l.Commit && leases == len(l.Leases), "slot %v of %s is recorded with version %q and %d calls", l.Name, l.Commit, version, leases)
 			}
 		}

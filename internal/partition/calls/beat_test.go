@@ -8,12 +8,18 @@ import (
 )
 
 func TestBeatSlotTakesOnlyTicksThatNoOtherSlotCanTake(t *testing.T) {
+	t.Run("one version", func(t *testing.T) { checkBeatSlot(t) })
+	t.Run("two versions", func(t *testing.T) { checkBeatSlot(t, "c0") })
+}
+
+func checkBeatSlot(t *testing.T, versions ...string) {
 	w := NewWorld(t)
 	w.Do(&messages.SetFeatureLevel{Level: messages.LevelBeatSlots})
-	w.Do(&messages.ConfigureProcessor{Processor: "P", Name: "p", Commit: "c1", Status: "running", Concurrency: 1})
+	w.Do(&messages.ConfigureProcessor{Processor: "P", Name: "p", Commit: "c1", Status: "running", Concurrency: 1, Versions: versions})
 	w.Socket("tasks")
 	w.Socket("ticks", func(s *messages.ConfigureSocket) { s.Function = messages.CeleryBeatFunction })
 	w.Do(&messages.Grant{Session: "n/1", Slot: "beat", Processor: "P", Commit: "c1", Window: 1, Spare: true, Beat: true})
+	w.Do(&messages.Grant{Session: "n/1", Slot: "old beat", Processor: "P", Commit: "c0", Window: 1, Spare: true, Beat: true})
 	w.Grant("n/1", "plain", 1)
 	on := func(slot string, started []*messages.Start, name string) *messages.Start {
 		t.Helper()
