@@ -11658,8 +11658,10 @@ type NetworkInfo struct {
 	// The current and previous versions of external processors that support a lower feature level
 	// than a server, each as `PROCESSOR VERSION`. The network's level cannot rise above theirs.
 	OutdatedVersions []string `protobuf:"bytes,409,rep,name=outdated_versions,json=outdatedVersions,proto3" json:"outdated_versions,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The build problems of the processors that the caller may read, on the nodes that are up.
+	BuildProblems []*BuildProblem `protobuf:"bytes,450,rep,name=build_problems,json=buildProblems,proto3" json:"build_problems,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *NetworkInfo) Reset() {
@@ -11821,6 +11823,13 @@ func (x *NetworkInfo) GetBackup() *BackupStatus {
 func (x *NetworkInfo) GetOutdatedVersions() []string {
 	if x != nil {
 		return x.OutdatedVersions
+	}
+	return nil
+}
+
+func (x *NetworkInfo) GetBuildProblems() []*BuildProblem {
+	if x != nil {
+		return x.BuildProblems
 	}
 	return nil
 }
@@ -18873,7 +18882,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
 	"\x06target\x18\x04 \x01(\tR\x06target\x12\x1a\n" +
 	"\bargument\x18\x05 \x01(\tR\bargument\"\x13\n" +
-	"\x11GetNetworkRequest\"\x80\x05\n" +
+	"\x11GetNetworkRequest\"\xbf\x05\n" +
 	"\vNetworkInfo\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -18895,7 +18904,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tlevel_due\x18\x0f \x01(\x03R\blevelDue\x12-\n" +
 	"\x12pending_partitions\x18d \x01(\rR\x11pendingPartitions\x12.\n" +
 	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\x12,\n" +
-	"\x11outdated_versions\x18\x99\x03 \x03(\tR\x10outdatedVersions\"\xae\x03\n" +
+	"\x11outdated_versions\x18\x99\x03 \x03(\tR\x10outdatedVersions\x12=\n" +
+	"\x0ebuild_problems\x18\xc2\x03 \x03(\v2\x15.flow.v1.BuildProblemR\rbuildProblems\"\xae\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -19736,13 +19746,14 @@ var file_messages_api_proto_goTypes = []any{
 	(*Function)(nil),                    // 262: flow.v1.Function
 	(*Point)(nil),                       // 263: flow.v1.Point
 	(*BackupStatus)(nil),                // 264: flow.v1.BackupStatus
-	(*SinkProgress)(nil),                // 265: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 266: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 267: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 268: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 269: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 270: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 271: flow.v1.MapPage
+	(*BuildProblem)(nil),                // 265: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 266: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 267: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 268: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 269: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 270: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 271: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 272: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
 	231, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
@@ -19871,270 +19882,271 @@ var file_messages_api_proto_depIdxs = []int32{
 	258, // 123: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
 	139, // 124: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
 	264, // 125: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	265, // 126: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	90,  // 127: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	146, // 128: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	147, // 129: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	150, // 130: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	150, // 131: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	90,  // 132: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	147, // 133: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	59,  // 134: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	171, // 135: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	172, // 136: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	172, // 137: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	259, // 138: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	266, // 139: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	183, // 140: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	184, // 141: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	241, // 142: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	189, // 143: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	203, // 144: flow.v1.History.rates:type_name -> flow.v1.Rates
-	192, // 145: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	59,  // 146: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	259, // 147: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	192, // 148: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	195, // 149: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	59,  // 150: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	259, // 151: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	196, // 152: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	201, // 153: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	202, // 154: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	242, // 155: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	206, // 156: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	209, // 157: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	267, // 158: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	213, // 159: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	268, // 160: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	269, // 161: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	270, // 162: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	225, // 163: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	227, // 164: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	263, // 165: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	230, // 166: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	230, // 167: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	230, // 168: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	60,  // 169: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	60,  // 170: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	62,  // 171: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	64,  // 172: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	68,  // 173: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	72,  // 174: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	75,  // 175: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	79,  // 176: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	80,  // 177: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	82,  // 178: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	104, // 179: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	107, // 180: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	110, // 181: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	83,  // 182: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	84,  // 183: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	87,  // 184: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	91,  // 185: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	204, // 186: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	94,  // 187: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	95,  // 188: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	96,  // 189: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	99,  // 190: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	102, // 191: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	140, // 192: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	142, // 193: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	144, // 194: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	148, // 195: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	0,   // 196: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	112, // 197: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	113, // 198: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	114, // 199: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	115, // 200: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	118, // 201: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	115, // 202: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	120, // 203: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	121, // 204: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	124, // 205: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	126, // 206: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	127, // 207: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	128, // 208: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	129, // 209: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	132, // 210: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	137, // 211: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	181, // 212: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	185, // 213: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	187, // 214: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	207, // 215: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	210, // 216: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	211, // 217: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	222, // 218: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	214, // 219: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	216, // 220: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	218, // 221: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	220, // 222: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	224, // 223: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	228, // 224: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	151, // 225: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	153, // 226: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	154, // 227: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	155, // 228: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	156, // 229: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	157, // 230: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	158, // 231: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	160, // 232: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	162, // 233: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	164, // 234: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	166, // 235: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	167, // 236: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	177, // 237: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	179, // 238: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	173, // 239: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	175, // 240: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	169, // 241: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	14,  // 242: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	15,  // 243: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	15,  // 244: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	16,  // 245: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	16,  // 246: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	17,  // 247: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	9,   // 248: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	6,   // 249: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	60,  // 250: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	11,  // 251: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	2,   // 252: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	4,   // 253: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	32,  // 254: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	35,  // 255: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	36,  // 256: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	38,  // 257: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	39,  // 258: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	40,  // 259: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	43,  // 260: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	44,  // 261: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	47,  // 262: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	48,  // 263: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	49,  // 264: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	52,  // 265: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	54,  // 266: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	57,  // 267: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	23,  // 268: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	23,  // 269: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	28,  // 270: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	19,  // 271: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	197, // 272: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	199, // 273: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	190, // 274: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	193, // 275: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	193, // 276: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	90,  // 277: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	61,  // 278: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	63,  // 279: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	66,  // 280: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	70,  // 281: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	73,  // 282: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	76,  // 283: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	90,  // 284: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	81,  // 285: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	90,  // 286: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	106, // 287: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	109, // 288: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	111, // 289: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	90,  // 290: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	85,  // 291: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	88,  // 292: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	92,  // 293: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	205, // 294: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	93,  // 295: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	93,  // 296: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	97,  // 297: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	100, // 298: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	103, // 299: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	141, // 300: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	143, // 301: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	145, // 302: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	149, // 303: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	1,   // 304: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	116, // 305: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	116, // 306: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	116, // 307: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	116, // 308: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	119, // 309: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	116, // 310: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	116, // 311: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	122, // 312: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	125, // 313: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	131, // 314: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	131, // 315: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	131, // 316: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	130, // 317: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	133, // 318: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	138, // 319: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	182, // 320: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	186, // 321: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	188, // 322: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	208, // 323: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	116, // 324: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	212, // 325: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	223, // 326: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	215, // 327: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	217, // 328: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	219, // 329: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	221, // 330: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	131, // 331: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	229, // 332: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	152, // 333: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	116, // 334: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	116, // 335: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	116, // 336: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	116, // 337: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	161, // 338: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	159, // 339: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	161, // 340: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	163, // 341: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	165, // 342: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	161, // 343: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	168, // 344: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	178, // 345: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	180, // 346: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	174, // 347: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	176, // 348: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	170, // 349: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	61,  // 350: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	90,  // 351: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	90,  // 352: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	90,  // 353: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	61,  // 354: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	18,  // 355: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	10,  // 356: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	7,   // 357: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	7,   // 358: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	12,  // 359: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	3,   // 360: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	5,   // 361: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	33,  // 362: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	34,  // 363: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	37,  // 364: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	45,  // 365: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	271, // 366: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	41,  // 367: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	45,  // 368: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	45,  // 369: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	51,  // 370: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	51,  // 371: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	50,  // 372: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	53,  // 373: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	55,  // 374: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	58,  // 375: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	24,  // 376: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	24,  // 377: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	29,  // 378: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	20,  // 379: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	198, // 380: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	200, // 381: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	191, // 382: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	194, // 383: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	194, // 384: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	277, // [277:385] is the sub-list for method output_type
-	169, // [169:277] is the sub-list for method input_type
-	169, // [169:169] is the sub-list for extension type_name
-	169, // [169:169] is the sub-list for extension extendee
-	0,   // [0:169] is the sub-list for field type_name
+	265, // 126: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	266, // 127: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	90,  // 128: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	146, // 129: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	147, // 130: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	150, // 131: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	150, // 132: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	90,  // 133: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	147, // 134: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	59,  // 135: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	171, // 136: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	172, // 137: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	172, // 138: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	259, // 139: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	267, // 140: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	183, // 141: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	184, // 142: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	241, // 143: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	189, // 144: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	203, // 145: flow.v1.History.rates:type_name -> flow.v1.Rates
+	192, // 146: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	59,  // 147: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	259, // 148: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	192, // 149: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	195, // 150: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	59,  // 151: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	259, // 152: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	196, // 153: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	201, // 154: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	202, // 155: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	242, // 156: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	206, // 157: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	209, // 158: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	268, // 159: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	213, // 160: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	269, // 161: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	270, // 162: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	271, // 163: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	225, // 164: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	227, // 165: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	263, // 166: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	230, // 167: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	230, // 168: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	230, // 169: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	60,  // 170: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	60,  // 171: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	62,  // 172: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	64,  // 173: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	68,  // 174: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	72,  // 175: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	75,  // 176: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	79,  // 177: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	80,  // 178: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	82,  // 179: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	104, // 180: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	107, // 181: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	110, // 182: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	83,  // 183: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	84,  // 184: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	87,  // 185: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	91,  // 186: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	204, // 187: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	94,  // 188: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	95,  // 189: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	96,  // 190: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	99,  // 191: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	102, // 192: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	140, // 193: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	142, // 194: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	144, // 195: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	148, // 196: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	0,   // 197: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	112, // 198: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	113, // 199: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	114, // 200: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	115, // 201: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	118, // 202: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	115, // 203: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	120, // 204: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	121, // 205: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	124, // 206: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	126, // 207: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	127, // 208: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	128, // 209: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	129, // 210: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	132, // 211: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	137, // 212: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	181, // 213: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	185, // 214: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	187, // 215: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	207, // 216: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	210, // 217: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	211, // 218: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	222, // 219: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	214, // 220: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	216, // 221: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	218, // 222: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	220, // 223: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	224, // 224: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	228, // 225: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	151, // 226: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	153, // 227: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	154, // 228: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	155, // 229: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	156, // 230: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	157, // 231: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	158, // 232: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	160, // 233: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	162, // 234: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	164, // 235: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	166, // 236: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	167, // 237: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	177, // 238: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	179, // 239: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	173, // 240: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	175, // 241: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	169, // 242: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	14,  // 243: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	15,  // 244: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	15,  // 245: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	16,  // 246: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	16,  // 247: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	17,  // 248: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	9,   // 249: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	6,   // 250: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	60,  // 251: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	11,  // 252: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	2,   // 253: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	4,   // 254: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	32,  // 255: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	35,  // 256: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	36,  // 257: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	38,  // 258: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	39,  // 259: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	40,  // 260: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	43,  // 261: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	44,  // 262: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	47,  // 263: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	48,  // 264: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	49,  // 265: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	52,  // 266: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	54,  // 267: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	57,  // 268: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	23,  // 269: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	23,  // 270: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	28,  // 271: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	19,  // 272: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	197, // 273: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	199, // 274: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	190, // 275: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	193, // 276: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	193, // 277: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	90,  // 278: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	61,  // 279: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	63,  // 280: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	66,  // 281: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	70,  // 282: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	73,  // 283: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	76,  // 284: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	90,  // 285: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	81,  // 286: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	90,  // 287: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	106, // 288: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	109, // 289: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	111, // 290: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	90,  // 291: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	85,  // 292: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	88,  // 293: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	92,  // 294: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	205, // 295: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	93,  // 296: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	93,  // 297: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	97,  // 298: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	100, // 299: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	103, // 300: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	141, // 301: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	143, // 302: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	145, // 303: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	149, // 304: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	1,   // 305: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	116, // 306: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	116, // 307: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	116, // 308: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	116, // 309: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	119, // 310: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	116, // 311: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	116, // 312: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	122, // 313: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	125, // 314: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	131, // 315: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	131, // 316: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	131, // 317: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	130, // 318: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	133, // 319: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	138, // 320: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	182, // 321: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	186, // 322: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	188, // 323: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	208, // 324: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	116, // 325: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	212, // 326: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	223, // 327: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	215, // 328: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	217, // 329: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	219, // 330: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	221, // 331: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	131, // 332: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	229, // 333: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	152, // 334: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	116, // 335: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	116, // 336: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	116, // 337: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	116, // 338: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	161, // 339: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	159, // 340: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	161, // 341: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	163, // 342: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	165, // 343: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	161, // 344: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	168, // 345: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	178, // 346: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	180, // 347: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	174, // 348: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	176, // 349: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	170, // 350: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	61,  // 351: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	90,  // 352: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	90,  // 353: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	90,  // 354: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	61,  // 355: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	18,  // 356: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	10,  // 357: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	7,   // 358: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	7,   // 359: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	12,  // 360: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	3,   // 361: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	5,   // 362: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	33,  // 363: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	34,  // 364: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	37,  // 365: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	45,  // 366: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	272, // 367: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	41,  // 368: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	45,  // 369: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	45,  // 370: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	51,  // 371: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	51,  // 372: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	50,  // 373: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	53,  // 374: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	55,  // 375: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	58,  // 376: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	24,  // 377: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	24,  // 378: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	29,  // 379: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	20,  // 380: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	198, // 381: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	200, // 382: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	191, // 383: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	194, // 384: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	194, // 385: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	278, // [278:386] is the sub-list for method output_type
+	170, // [170:278] is the sub-list for method input_type
+	170, // [170:170] is the sub-list for extension type_name
+	170, // [170:170] is the sub-list for extension extendee
+	0,   // [0:170] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }

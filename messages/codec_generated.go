@@ -209,6 +209,7 @@ func appendComplete(b []byte, m *Complete) []byte {
 	if len(m.SeenEntries) > 0 {
 		b = wire.Element(b, 310, m.SeenEntries)
 	}
+	b = wire.Flag(b, 450, m.Unprepared)
 	return append(b, m.unknownFields...)
 }
 
@@ -938,6 +939,9 @@ func appendCall(b []byte, m *Call) []byte {
 	if len(m.SameCommit) > 0 {
 		b = wire.Element(b, 411, m.SameCommit)
 	}
+	if len(m.UnpreparedOn) > 0 {
+		b = wire.Each(b, 450, m.UnpreparedOn)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -962,6 +966,7 @@ func validCall(m *Call) bool {
 		wire.Valid(m.Tags...) &&
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
+		wire.Valid(m.UnpreparedOn...) &&
 		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit())
 }
 
@@ -1699,6 +1704,9 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if len(m.SameCommit) > 0 {
 		b = wire.Element(b, 411, m.SameCommit)
 	}
+	if len(m.UnpreparedOn) > 0 {
+		b = wire.Each(b, 450, m.UnpreparedOn)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1864,6 +1872,8 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 			m.Outdated = r.varint() != 0
 		case 310<<3 | text:
 			m.SeenEntries = r.bytes()
+		case 450<<3 | number:
+			m.Unprepared = r.varint() != 0
 		default:
 			r.bad = true
 		}
@@ -2204,6 +2214,8 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.TriedVersion = r.string()
 		case 411<<3 | text:
 			m.SameCommit = r.string()
+		case 450<<3 | text:
+			m.UnpreparedOn = append(m.UnpreparedOn, r.string())
 		default:
 			r.bad = true
 		}

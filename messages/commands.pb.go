@@ -1072,6 +1072,7 @@ type Call struct {
 	RunAhead      bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                // the actor's next method could start before the last attempt was committed
 	After         string                 `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                                       // while the call runs ahead: the attempt that it follows, as CALL/ATTEMPT
 	LeftHome      bool                   `protobuf:"varint,292,opt,name=left_home,json=leftHome,proto3" json:"left_home,omitempty"`                // the home of the call's actor has released the call
+	UnpreparedOn  []string               `protobuf:"bytes,450,rep,name=unprepared_on,json=unpreparedOn,proto3" json:"unprepared_on,omitempty"`     // the nodes that could not prepare the commit for its next attempt
 	SameCommit    string                 `protobuf:"bytes,411,opt,name=same_commit,json=sameCommit,proto3" json:"same_commit,omitempty"`           // the commit that a rerun must use; from LevelSameCode on
 	NeededVersion string                 `protobuf:"bytes,400,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"`  // with HOLD_VERSION, the version that it waits for
 	TriedVersion  string                 `protobuf:"bytes,401,opt,name=tried_version,json=triedVersion,proto3" json:"tried_version,omitempty"`     // if it stalled because its version has no node, the code on which it did not replay
@@ -1674,6 +1675,13 @@ func (x *Call) GetLeftHome() bool {
 		return x.LeftHome
 	}
 	return false
+}
+
+func (x *Call) GetUnpreparedOn() []string {
+	if x != nil {
+		return x.UnpreparedOn
+	}
+	return nil
 }
 
 func (x *Call) GetSameCommit() string {
@@ -5394,6 +5402,7 @@ type Complete struct {
 	Workflow      []byte                 `protobuf:"bytes,61,opt,name=workflow,proto3" json:"workflow,omitempty"`                           // StartWorkflow, encoded: the function answered with a workflow, in place of a result
 	Changes       *Changes               `protobuf:"bytes,80,opt,name=changes,proto3" json:"changes,omitempty"`                             // of a method or a turn
 	Outdated      bool                   `protobuf:"varint,290,opt,name=outdated,proto3" json:"outdated,omitempty"`                         // with RELEASED: a read-only method needs the state that its slot has written since
+	Unprepared    bool                   `protobuf:"varint,450,opt,name=unprepared,proto3" json:"unprepared,omitempty"`                     // the node cannot prepare the commit; the outcome applies only if no node can
 	Progress      *Progress              `protobuf:"bytes,110,opt,name=progress,proto3" json:"progress,omitempty"`                          // the last report, if it has a message or data
 	Artifacts     []byte                 `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`                        // a JSON object that maps names to stored handles
 	SeenEntries   []byte                 `protobuf:"bytes,310,opt,name=seen_entries,json=seenEntries,proto3" json:"seen_entries,omitempty"` // of a method that failed: its reads of stored maps, as a JSON list of MapRead
@@ -5539,6 +5548,13 @@ func (x *Complete) GetChanges() *Changes {
 func (x *Complete) GetOutdated() bool {
 	if x != nil {
 		return x.Outdated
+	}
+	return false
+}
+
+func (x *Complete) GetUnprepared() bool {
+	if x != nil {
+		return x.Unprepared
 	}
 	return false
 }
@@ -6207,6 +6223,145 @@ func (x *RetainCode) GetForget() []uint64 {
 	return nil
 }
 
+// StoreCode stores the git pack of a deployed commit, or the package versions of one of its builds.
+// It never replaces either. From LevelStoredCode on.
+type StoreCode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`       // the full git hash
+	Pack          []byte                 `protobuf:"bytes,3,opt,name=pack,proto3" json:"pack,omitempty"`           // a pack of up to MaxInline bytes
+	Blob          []byte                 `protobuf:"bytes,4,opt,name=blob,proto3" json:"blob,omitempty"`           // or the blob with a larger pack, in the form of PackBlobs
+	Build         string                 `protobuf:"bytes,5,opt,name=build,proto3" json:"build,omitempty"`         // identifies the pool, platform, interpreter and build settings
+	Packages      []byte                 `protobuf:"bytes,6,opt,name=packages,proto3" json:"packages,omitempty"`   // the package record of that build
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreCode) Reset() {
+	*x = StoreCode{}
+	mi := &file_messages_commands_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoreCode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoreCode) ProtoMessage() {}
+
+func (x *StoreCode) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoreCode.ProtoReflect.Descriptor instead.
+func (*StoreCode) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *StoreCode) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *StoreCode) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *StoreCode) GetPack() []byte {
+	if x != nil {
+		return x.Pack
+	}
+	return nil
+}
+
+func (x *StoreCode) GetBlob() []byte {
+	if x != nil {
+		return x.Blob
+	}
+	return nil
+}
+
+func (x *StoreCode) GetBuild() string {
+	if x != nil {
+		return x.Build
+	}
+	return ""
+}
+
+func (x *StoreCode) GetPackages() []byte {
+	if x != nil {
+		return x.Packages
+	}
+	return nil
+}
+
+// PruneCode deletes what StoreCode has stored for commits that are no longer needed.
+type PruneCode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Commits       []string               `protobuf:"bytes,2,rep,name=commits,proto3" json:"commits,omitempty"`     // a commit stays if the partition needs it again
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PruneCode) Reset() {
+	*x = PruneCode{}
+	mi := &file_messages_commands_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PruneCode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PruneCode) ProtoMessage() {}
+
+func (x *PruneCode) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PruneCode.ProtoReflect.Descriptor instead.
+func (*PruneCode) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *PruneCode) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *PruneCode) GetCommits() []string {
+	if x != nil {
+		return x.Commits
+	}
+	return nil
+}
+
 // ConfigureSocket tells a partition what it needs of a socket.
 type ConfigureSocket struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -6246,7 +6401,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6258,7 +6413,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6271,7 +6426,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -6502,7 +6657,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6514,7 +6669,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6527,7 +6682,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Schedule) GetCron() string {
@@ -6612,7 +6767,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6624,7 +6779,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6637,7 +6792,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -6723,7 +6878,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6735,7 +6890,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6748,7 +6903,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -6790,7 +6945,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6802,7 +6957,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6815,7 +6970,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -6901,7 +7056,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6913,7 +7068,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6926,7 +7081,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -7067,7 +7222,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7079,7 +7234,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7092,7 +7247,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -7136,7 +7291,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7148,7 +7303,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7161,7 +7316,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -7268,7 +7423,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7280,7 +7435,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7293,7 +7448,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -7334,7 +7489,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7346,7 +7501,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7359,7 +7514,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -7433,7 +7588,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7445,7 +7600,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7458,7 +7613,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -7517,7 +7672,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7529,7 +7684,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7542,7 +7697,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -7593,7 +7748,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7605,7 +7760,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7618,7 +7773,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -7664,7 +7819,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7676,7 +7831,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7689,7 +7844,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -7744,7 +7899,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7756,7 +7911,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7769,7 +7924,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -7845,7 +8000,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7857,7 +8012,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7870,7 +8025,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -7941,7 +8096,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7953,7 +8108,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7966,7 +8121,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -7995,7 +8150,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8007,7 +8162,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8020,7 +8175,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -8053,7 +8208,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8065,7 +8220,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8078,7 +8233,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -8140,7 +8295,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8152,7 +8307,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8165,7 +8320,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -8194,7 +8349,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8206,7 +8361,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8219,7 +8374,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Ingest) GetSource() string {
@@ -8296,7 +8451,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8308,7 +8463,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8321,7 +8476,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -8397,7 +8552,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8409,7 +8564,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8422,7 +8577,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -8442,7 +8597,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8454,7 +8609,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8467,7 +8622,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -8486,7 +8641,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8498,7 +8653,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8511,7 +8666,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -8537,7 +8692,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8549,7 +8704,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8562,7 +8717,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -8611,7 +8766,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8623,7 +8778,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8636,7 +8791,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -8664,7 +8819,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8676,7 +8831,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8689,7 +8844,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -8726,7 +8881,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8738,7 +8893,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8751,7 +8906,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -8840,7 +8995,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8852,7 +9007,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8865,7 +9020,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -8929,7 +9084,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8941,7 +9096,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8954,7 +9109,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -9032,7 +9187,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9044,7 +9199,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9057,7 +9212,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -9107,7 +9262,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9119,7 +9274,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9132,7 +9287,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Changes) GetBase() string {
@@ -9294,7 +9449,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9306,7 +9461,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9319,7 +9474,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -9353,7 +9508,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9365,7 +9520,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9378,7 +9533,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -9401,7 +9556,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9413,7 +9568,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9426,7 +9581,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -9519,7 +9674,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9531,7 +9686,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9544,7 +9699,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -9728,7 +9883,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9740,7 +9895,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9753,7 +9908,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -9795,7 +9950,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9807,7 +9962,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9820,7 +9975,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -9907,7 +10062,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9919,7 +10074,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9932,7 +10087,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -10052,7 +10207,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10064,7 +10219,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10077,7 +10232,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -10176,7 +10331,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10188,7 +10343,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10201,7 +10356,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -10287,7 +10442,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10299,7 +10454,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10312,7 +10467,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -10353,7 +10508,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10365,7 +10520,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10378,7 +10533,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -10402,7 +10557,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10414,7 +10569,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10427,7 +10582,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -10481,7 +10636,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10493,7 +10648,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10506,7 +10661,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -10569,7 +10724,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10581,7 +10736,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10594,7 +10749,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -10637,7 +10792,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10649,7 +10804,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10662,7 +10817,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -10692,7 +10847,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10704,7 +10859,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10717,7 +10872,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -10787,7 +10942,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10799,7 +10954,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10812,7 +10967,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -11036,7 +11191,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11048,7 +11203,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11061,7 +11216,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -11090,7 +11245,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11102,7 +11257,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11115,7 +11270,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -11149,7 +11304,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11161,7 +11316,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11174,7 +11329,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -11193,7 +11348,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11205,7 +11360,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11218,7 +11373,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -11234,7 +11389,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11246,7 +11401,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11259,7 +11414,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Create) GetObject() *Object {
@@ -11305,7 +11460,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11317,7 +11472,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11330,7 +11485,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *By) GetUser() string {
@@ -11406,7 +11561,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11418,7 +11573,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11431,7 +11586,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Function) GetName() string {
@@ -11532,7 +11687,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11544,7 +11699,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11557,7 +11712,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Parameter) GetName() string {
@@ -11618,7 +11773,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11630,7 +11785,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11643,7 +11798,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Update) GetKind() Kind {
@@ -11751,7 +11906,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11763,7 +11918,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11776,7 +11931,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -11827,7 +11982,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11839,7 +11994,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11852,7 +12007,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -11887,7 +12042,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11899,7 +12054,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11912,7 +12067,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -11946,7 +12101,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11958,7 +12113,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11971,7 +12126,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -12037,7 +12192,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12049,7 +12204,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12062,7 +12217,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -12107,7 +12262,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12119,7 +12274,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12132,7 +12287,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -12174,7 +12329,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12186,7 +12341,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12199,7 +12354,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -12229,7 +12384,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12241,7 +12396,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12254,7 +12409,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -12297,7 +12452,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12309,7 +12464,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12322,7 +12477,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -12356,7 +12511,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12368,7 +12523,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12381,7 +12536,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -12401,7 +12556,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12413,7 +12568,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12426,7 +12581,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -12456,7 +12611,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12468,7 +12623,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12481,7 +12636,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -12516,7 +12671,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12528,7 +12683,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12541,7 +12696,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -12570,7 +12725,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12582,7 +12737,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12595,7 +12750,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -12623,7 +12778,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12635,7 +12790,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12648,7 +12803,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Point) GetX() int32 {
@@ -12680,7 +12835,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12692,7 +12847,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12705,7 +12860,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -12779,13 +12934,14 @@ type Report struct {
 	Deployments     []*DeploymentReport    `protobuf:"bytes,3,rep,name=deployments,proto3" json:"deployments,omitempty"`
 	Workers         []*Object              `protobuf:"bytes,4,rep,name=workers,proto3" json:"workers,omitempty"`
 	VersionManifest *Manifest              `protobuf:"bytes,400,opt,name=version_manifest,json=versionManifest,proto3" json:"version_manifest,omitempty"` // of an external node, until the model has recorded that revision
+	BuildProblems   []*BuildProblem        `protobuf:"bytes,450,rep,name=build_problems,json=buildProblems,proto3" json:"build_problems,omitempty"`       // without their node; from LevelStoredCode on
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12797,7 +12953,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12810,7 +12966,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Report) GetNode() string {
@@ -12848,6 +13004,13 @@ func (x *Report) GetVersionManifest() *Manifest {
 	return nil
 }
 
+func (x *Report) GetBuildProblems() []*BuildProblem {
+	if x != nil {
+		return x.BuildProblems
+	}
+	return nil
+}
+
 type DeploymentReport struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Processor      string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
@@ -12868,7 +13031,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12880,7 +13043,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12893,7 +13056,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -12994,7 +13157,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13006,7 +13169,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13019,7 +13182,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -13068,7 +13231,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13080,7 +13243,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13093,7 +13256,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -13114,7 +13277,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13126,7 +13289,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13139,7 +13302,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -13159,7 +13322,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13171,7 +13334,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13184,7 +13347,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -13208,7 +13371,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13220,7 +13383,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13233,7 +13396,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Replica) GetNode() string {
@@ -13284,7 +13447,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13296,7 +13459,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13309,7 +13472,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -13366,7 +13529,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13378,7 +13541,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13391,7 +13554,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -13475,7 +13638,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13487,7 +13650,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13500,7 +13663,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Location) GetPath() string {
@@ -13553,7 +13716,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13565,7 +13728,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13578,7 +13741,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -13744,7 +13907,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13756,7 +13919,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13769,7 +13932,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -13789,7 +13952,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13801,7 +13964,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13814,7 +13977,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -13837,7 +14000,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13849,7 +14012,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13862,7 +14025,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -13912,7 +14075,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13924,7 +14087,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13937,7 +14100,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -13979,7 +14142,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13991,7 +14154,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14004,7 +14167,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -14031,7 +14194,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14043,7 +14206,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14056,7 +14219,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Completed) GetStale() bool {
@@ -14083,7 +14246,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14095,7 +14258,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14108,7 +14271,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -14142,7 +14305,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14154,7 +14317,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14167,7 +14330,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -14263,7 +14426,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14275,7 +14438,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14288,7 +14451,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Start) GetSession() string {
@@ -14550,7 +14713,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14562,7 +14725,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14575,7 +14738,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Abort) GetSession() string {
@@ -14624,7 +14787,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14636,7 +14799,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14649,7 +14812,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -14679,7 +14842,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14691,7 +14854,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14704,7 +14867,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -14736,7 +14899,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14748,7 +14911,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14761,7 +14924,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *MapInfo) GetName() string {
@@ -14808,7 +14971,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14820,7 +14983,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14833,7 +14996,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *MapRange) GetMap() string {
@@ -14898,7 +15061,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14910,7 +15073,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14923,7 +15086,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -14950,7 +15113,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14962,7 +15125,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14975,7 +15138,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -14995,7 +15158,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15007,7 +15170,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15020,7 +15183,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -15040,7 +15203,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15052,7 +15215,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15065,7 +15228,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -15084,7 +15247,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15096,7 +15259,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15109,7 +15272,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -15122,7 +15285,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15134,7 +15297,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15147,7 +15310,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -15173,7 +15336,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15185,7 +15348,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15198,7 +15361,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -15249,7 +15412,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15261,7 +15424,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15274,7 +15437,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *AppSocket) GetName() string {
@@ -15308,7 +15471,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15320,7 +15483,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15333,7 +15496,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -15377,7 +15540,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15389,7 +15552,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15402,7 +15565,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -15451,7 +15614,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15463,7 +15626,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15476,7 +15639,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -15553,7 +15716,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15565,7 +15728,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15578,7 +15741,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -15607,7 +15770,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15619,7 +15782,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15632,7 +15795,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -15652,7 +15815,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15664,7 +15827,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15677,7 +15840,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -15700,7 +15863,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15712,7 +15875,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15725,7 +15888,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -15768,7 +15931,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15780,7 +15943,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15793,7 +15956,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -15855,7 +16018,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xd2\x12\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xf8\x12\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -15949,7 +16112,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05asked\x18\x96\x01 \x01(\fR\x05asked\x12\x1c\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x15\n" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12\x1c\n" +
-	"\tleft_home\x18\xa4\x02 \x01(\bR\bleftHome\x12 \n" +
+	"\tleft_home\x18\xa4\x02 \x01(\bR\bleftHome\x12$\n" +
+	"\runprepared_on\x18\xc2\x03 \x03(\tR\funpreparedOn\x12 \n" +
 	"\vsame_commit\x18\x9b\x03 \x01(\tR\n" +
 	"sameCommit\x12&\n" +
 	"\x0eneeded_version\x18\x90\x03 \x01(\tR\rneededVersion\x12$\n" +
@@ -16294,7 +16458,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
-	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xe0\x04\n" +
+	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\x81\x05\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -16312,7 +16476,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06routed\x188 \x03(\v2\x13.flow.v1.NamedValueR\x06routed\x12\x1a\n" +
 	"\bworkflow\x18= \x01(\fR\bworkflow\x12*\n" +
 	"\achanges\x18P \x01(\v2\x10.flow.v1.ChangesR\achanges\x12\x1b\n" +
-	"\boutdated\x18\xa2\x02 \x01(\bR\boutdated\x12-\n" +
+	"\boutdated\x18\xa2\x02 \x01(\bR\boutdated\x12\x1f\n" +
+	"\n" +
+	"unprepared\x18\xc2\x03 \x01(\bR\n" +
+	"unprepared\x12-\n" +
 	"\bprogress\x18n \x01(\v2\x11.flow.v1.ProgressR\bprogress\x12\x1d\n" +
 	"\tartifacts\x18\xdc\x01 \x01(\fR\tartifacts\x12\"\n" +
 	"\fseen_entries\x18\xb6\x02 \x01(\fR\vseenEntries:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01J\x04\b\f\x10\r\"N\n" +
@@ -16367,7 +16534,17 @@ const file_messages_commands_proto_rawDesc = "" +
 	"RetainCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06pinned\x18\x02 \x03(\x04R\x06pinned\x12\x16\n" +
-	"\x06forget\x18\x03 \x03(\x04R\x06forget:\f\x8a\xb5\x18\b\bM\x10\x01\x18\x00 \x01\"\xa4\b\n" +
+	"\x06forget\x18\x03 \x03(\x04R\x06forget:\f\x8a\xb5\x18\b\bM\x10\x01\x18\x00 \x01\"\xa9\x01\n" +
+	"\tStoreCode\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
+	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x12\n" +
+	"\x04pack\x18\x03 \x01(\fR\x04pack\x12\x12\n" +
+	"\x04blob\x18\x04 \x01(\fR\x04blob\x12\x14\n" +
+	"\x05build\x18\x05 \x01(\tR\x05build\x12\x1a\n" +
+	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
+	"\tPruneCode\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xa4\b\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -16963,13 +17140,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06update\x18\x02 \x01(\v2\x0f.flow.v1.UpdateH\x00R\x06update\x12)\n" +
 	"\x06delete\x18\x03 \x01(\v2\x0f.flow.v1.DeleteH\x00R\x06delete\x12\x16\n" +
 	"\x06expect\x18\x04 \x01(\x04R\x06expectB\b\n" +
-	"\x06change\"\xe5\x01\n" +
+	"\x06change\"\xa4\x02\n" +
 	"\x06Report\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12;\n" +
 	"\vdeployments\x18\x03 \x03(\v2\x19.flow.v1.DeploymentReportR\vdeployments\x12)\n" +
 	"\aworkers\x18\x04 \x03(\v2\x0f.flow.v1.ObjectR\aworkers\x12=\n" +
-	"\x10version_manifest\x18\x90\x03 \x01(\v2\x11.flow.v1.ManifestR\x0fversionManifest:\f\x8a\xb5\x18\b\bk\x10\x02\x18\x00 \x01\"\x81\x03\n" +
+	"\x10version_manifest\x18\x90\x03 \x01(\v2\x11.flow.v1.ManifestR\x0fversionManifest\x12=\n" +
+	"\x0ebuild_problems\x18\xc2\x03 \x03(\v2\x15.flow.v1.BuildProblemR\rbuildProblems:\f\x8a\xb5\x18\b\bk\x10\x02\x18\x00 \x01\"\x81\x03\n" +
 	"\x10DeploymentReport\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -17301,7 +17479,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 174)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 176)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),             // 0: flow.v1.CallState
 	(Hold)(0),                  // 1: flow.v1.Hold
@@ -17370,134 +17548,137 @@ var file_messages_commands_proto_goTypes = []any{
 	(*ConfigureProcessor)(nil), // 64: flow.v1.ConfigureProcessor
 	(*CanaryRoute)(nil),        // 65: flow.v1.CanaryRoute
 	(*RetainCode)(nil),         // 66: flow.v1.RetainCode
-	(*ConfigureSocket)(nil),    // 67: flow.v1.ConfigureSocket
-	(*Schedule)(nil),           // 68: flow.v1.Schedule
-	(*ScheduleState)(nil),      // 69: flow.v1.ScheduleState
-	(*Leap)(nil),               // 70: flow.v1.Leap
-	(*FireSchedule)(nil),       // 71: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),      // 72: flow.v1.NamedSchedule
-	(*TickCall)(nil),           // 73: flow.v1.TickCall
-	(*ChangeSchedule)(nil),     // 74: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),      // 75: flow.v1.FireSchedules
-	(*NamedTick)(nil),          // 76: flow.v1.NamedTick
-	(*TransferSchedules)(nil),  // 77: flow.v1.TransferSchedules
-	(*Backfill)(nil),           // 78: flow.v1.Backfill
-	(*Ticked)(nil),             // 79: flow.v1.Ticked
-	(*Retention)(nil),          // 80: flow.v1.Retention
-	(*PlugTo)(nil),             // 81: flow.v1.PlugTo
-	(*PlugFrom)(nil),           // 82: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),       // 83: flow.v1.RemoveSocket
-	(*MoveSink)(nil),           // 84: flow.v1.MoveSink
-	(*SinkMove)(nil),           // 85: flow.v1.SinkMove
-	(*RemoveSink)(nil),         // 86: flow.v1.RemoveSink
-	(*Ingest)(nil),             // 87: flow.v1.Ingest
-	(*IngestItem)(nil),         // 88: flow.v1.IngestItem
-	(*ForwardIngested)(nil),    // 89: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),       // 90: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),    // 91: flow.v1.RemoveProcessor
-	(*Deliver)(nil),            // 92: flow.v1.Deliver
-	(*Parcel)(nil),             // 93: flow.v1.Parcel
-	(*Delivered)(nil),          // 94: flow.v1.Delivered
-	(*KeyRules)(nil),           // 95: flow.v1.KeyRules
-	(*ConfigureKey)(nil),       // 96: flow.v1.ConfigureKey
-	(*SetState)(nil),           // 97: flow.v1.SetState
-	(*RemoveClass)(nil),        // 98: flow.v1.RemoveClass
-	(*Changes)(nil),            // 99: flow.v1.Changes
-	(*AskReply)(nil),           // 100: flow.v1.AskReply
-	(*JournalRef)(nil),         // 101: flow.v1.JournalRef
-	(*Reminder)(nil),           // 102: flow.v1.Reminder
-	(*Request)(nil),            // 103: flow.v1.Request
-	(*SendCall)(nil),           // 104: flow.v1.SendCall
-	(*AppendItems)(nil),        // 105: flow.v1.AppendItems
-	(*TurnInput)(nil),          // 106: flow.v1.TurnInput
-	(*Turn)(nil),               // 107: flow.v1.Turn
-	(*TurnStart)(nil),          // 108: flow.v1.TurnStart
-	(*StepStart)(nil),          // 109: flow.v1.StepStart
-	(*Orphan)(nil),             // 110: flow.v1.Orphan
-	(*RerunCall)(nil),          // 111: flow.v1.RerunCall
-	(*RewindCall)(nil),         // 112: flow.v1.RewindCall
-	(*RewindPlan)(nil),         // 113: flow.v1.RewindPlan
-	(*RetryNow)(nil),           // 114: flow.v1.RetryNow
-	(*Found)(nil),              // 115: flow.v1.Found
-	(*NodeInfo)(nil),           // 116: flow.v1.NodeInfo
-	(*NodeUp)(nil),             // 117: flow.v1.NodeUp
-	(*NodeDown)(nil),           // 118: flow.v1.NodeDown
-	(*NodeRemove)(nil),         // 119: flow.v1.NodeRemove
-	(*Rebalance)(nil),          // 120: flow.v1.Rebalance
-	(*Create)(nil),             // 121: flow.v1.Create
-	(*By)(nil),                 // 122: flow.v1.By
-	(*Function)(nil),           // 123: flow.v1.Function
-	(*Parameter)(nil),          // 124: flow.v1.Parameter
-	(*Update)(nil),             // 125: flow.v1.Update
-	(*Delete)(nil),             // 126: flow.v1.Delete
-	(*StoreCommit)(nil),        // 127: flow.v1.StoreCommit
-	(*DropRepository)(nil),     // 128: flow.v1.DropRepository
-	(*RecordLogin)(nil),        // 129: flow.v1.RecordLogin
-	(*RecordEdit)(nil),         // 130: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),     // 131: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),     // 132: flow.v1.StagedSettings
-	(*Rollback)(nil),           // 133: flow.v1.Rollback
-	(*DecideCanary)(nil),       // 134: flow.v1.DecideCanary
-	(*SetTargets)(nil),         // 135: flow.v1.SetTargets
-	(*SlotTarget)(nil),         // 136: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),       // 137: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),       // 138: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),        // 139: flow.v1.SocketPlace
-	(*Point)(nil),              // 140: flow.v1.Point
-	(*ModelChange)(nil),        // 141: flow.v1.ModelChange
-	(*Report)(nil),             // 142: flow.v1.Report
-	(*DeploymentReport)(nil),   // 143: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),         // 144: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),  // 145: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),       // 146: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),    // 147: flow.v1.SetFeatureLevel
-	(*Replica)(nil),            // 148: flow.v1.Replica
-	(*GroupPlacement)(nil),     // 149: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),          // 150: flow.v1.ErrorInfo
-	(*Location)(nil),           // 151: flow.v1.Location
-	(*Reply)(nil),              // 152: flow.v1.Reply
-	(*Replies)(nil),            // 153: flow.v1.Replies
-	(*ChunkPut)(nil),           // 154: flow.v1.ChunkPut
-	(*Enqueued)(nil),           // 155: flow.v1.Enqueued
-	(*Changed)(nil),            // 156: flow.v1.Changed
-	(*Deliveries)(nil),         // 157: flow.v1.Deliveries
-	(*Completed)(nil),          // 158: flow.v1.Completed
-	(*CallReply)(nil),          // 159: flow.v1.CallReply
-	(*DeadLetter)(nil),         // 160: flow.v1.DeadLetter
-	(*Start)(nil),              // 161: flow.v1.Start
-	(*Abort)(nil),              // 162: flow.v1.Abort
-	(*MapWrites)(nil),          // 163: flow.v1.MapWrites
-	(*MapEntry)(nil),           // 164: flow.v1.MapEntry
-	(*MapInfo)(nil),            // 165: flow.v1.MapInfo
-	(*MapRange)(nil),           // 166: flow.v1.MapRange
-	(*MapPage)(nil),            // 167: flow.v1.MapPage
-	(*Notified)(nil),           // 168: flow.v1.Notified
-	(*ItemsAdded)(nil),         // 169: flow.v1.ItemsAdded
-	(*Scheduled)(nil),          // 170: flow.v1.Scheduled
-	(*ScheduleDue)(nil),        // 171: flow.v1.ScheduleDue
-	(*Ended)(nil),              // 172: flow.v1.Ended
-	(*Manifest)(nil),           // 173: flow.v1.Manifest
-	(*AppSocket)(nil),          // 174: flow.v1.AppSocket
-	(*Progress)(nil),           // 175: flow.v1.Progress
-	(*BlobPlacement)(nil),      // 176: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),         // 177: flow.v1.BlobRecord
-	(*BlobRecords)(nil),        // 178: flow.v1.BlobRecords
-	(*PutBlobs)(nil),           // 179: flow.v1.PutBlobs
-	(*SealBlobs)(nil),          // 180: flow.v1.SealBlobs
-	(*SetUpload)(nil),          // 181: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),         // 182: flow.v1.LeaseBlobs
-	nil,                        // 183: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),          // 184: flow.v1.FunctionKind
-	(*Code)(nil),               // 185: flow.v1.Code
-	(*ExternalCode)(nil),       // 186: flow.v1.ExternalCode
-	(*Object)(nil),             // 187: flow.v1.Object
-	(*Setting)(nil),            // 188: flow.v1.Setting
-	(*Webhook)(nil),            // 189: flow.v1.Webhook
-	(ArgumentKind)(0),          // 190: flow.v1.ArgumentKind
-	(Kind)(0),                  // 191: flow.v1.Kind
-	(*StoredCommit)(nil),       // 192: flow.v1.StoredCommit
-	(*Socket)(nil),             // 193: flow.v1.Socket
-	(*BackupStatus)(nil),       // 194: flow.v1.BackupStatus
+	(*StoreCode)(nil),          // 67: flow.v1.StoreCode
+	(*PruneCode)(nil),          // 68: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),    // 69: flow.v1.ConfigureSocket
+	(*Schedule)(nil),           // 70: flow.v1.Schedule
+	(*ScheduleState)(nil),      // 71: flow.v1.ScheduleState
+	(*Leap)(nil),               // 72: flow.v1.Leap
+	(*FireSchedule)(nil),       // 73: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),      // 74: flow.v1.NamedSchedule
+	(*TickCall)(nil),           // 75: flow.v1.TickCall
+	(*ChangeSchedule)(nil),     // 76: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),      // 77: flow.v1.FireSchedules
+	(*NamedTick)(nil),          // 78: flow.v1.NamedTick
+	(*TransferSchedules)(nil),  // 79: flow.v1.TransferSchedules
+	(*Backfill)(nil),           // 80: flow.v1.Backfill
+	(*Ticked)(nil),             // 81: flow.v1.Ticked
+	(*Retention)(nil),          // 82: flow.v1.Retention
+	(*PlugTo)(nil),             // 83: flow.v1.PlugTo
+	(*PlugFrom)(nil),           // 84: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),       // 85: flow.v1.RemoveSocket
+	(*MoveSink)(nil),           // 86: flow.v1.MoveSink
+	(*SinkMove)(nil),           // 87: flow.v1.SinkMove
+	(*RemoveSink)(nil),         // 88: flow.v1.RemoveSink
+	(*Ingest)(nil),             // 89: flow.v1.Ingest
+	(*IngestItem)(nil),         // 90: flow.v1.IngestItem
+	(*ForwardIngested)(nil),    // 91: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),       // 92: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),    // 93: flow.v1.RemoveProcessor
+	(*Deliver)(nil),            // 94: flow.v1.Deliver
+	(*Parcel)(nil),             // 95: flow.v1.Parcel
+	(*Delivered)(nil),          // 96: flow.v1.Delivered
+	(*KeyRules)(nil),           // 97: flow.v1.KeyRules
+	(*ConfigureKey)(nil),       // 98: flow.v1.ConfigureKey
+	(*SetState)(nil),           // 99: flow.v1.SetState
+	(*RemoveClass)(nil),        // 100: flow.v1.RemoveClass
+	(*Changes)(nil),            // 101: flow.v1.Changes
+	(*AskReply)(nil),           // 102: flow.v1.AskReply
+	(*JournalRef)(nil),         // 103: flow.v1.JournalRef
+	(*Reminder)(nil),           // 104: flow.v1.Reminder
+	(*Request)(nil),            // 105: flow.v1.Request
+	(*SendCall)(nil),           // 106: flow.v1.SendCall
+	(*AppendItems)(nil),        // 107: flow.v1.AppendItems
+	(*TurnInput)(nil),          // 108: flow.v1.TurnInput
+	(*Turn)(nil),               // 109: flow.v1.Turn
+	(*TurnStart)(nil),          // 110: flow.v1.TurnStart
+	(*StepStart)(nil),          // 111: flow.v1.StepStart
+	(*Orphan)(nil),             // 112: flow.v1.Orphan
+	(*RerunCall)(nil),          // 113: flow.v1.RerunCall
+	(*RewindCall)(nil),         // 114: flow.v1.RewindCall
+	(*RewindPlan)(nil),         // 115: flow.v1.RewindPlan
+	(*RetryNow)(nil),           // 116: flow.v1.RetryNow
+	(*Found)(nil),              // 117: flow.v1.Found
+	(*NodeInfo)(nil),           // 118: flow.v1.NodeInfo
+	(*NodeUp)(nil),             // 119: flow.v1.NodeUp
+	(*NodeDown)(nil),           // 120: flow.v1.NodeDown
+	(*NodeRemove)(nil),         // 121: flow.v1.NodeRemove
+	(*Rebalance)(nil),          // 122: flow.v1.Rebalance
+	(*Create)(nil),             // 123: flow.v1.Create
+	(*By)(nil),                 // 124: flow.v1.By
+	(*Function)(nil),           // 125: flow.v1.Function
+	(*Parameter)(nil),          // 126: flow.v1.Parameter
+	(*Update)(nil),             // 127: flow.v1.Update
+	(*Delete)(nil),             // 128: flow.v1.Delete
+	(*StoreCommit)(nil),        // 129: flow.v1.StoreCommit
+	(*DropRepository)(nil),     // 130: flow.v1.DropRepository
+	(*RecordLogin)(nil),        // 131: flow.v1.RecordLogin
+	(*RecordEdit)(nil),         // 132: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),     // 133: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),     // 134: flow.v1.StagedSettings
+	(*Rollback)(nil),           // 135: flow.v1.Rollback
+	(*DecideCanary)(nil),       // 136: flow.v1.DecideCanary
+	(*SetTargets)(nil),         // 137: flow.v1.SetTargets
+	(*SlotTarget)(nil),         // 138: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),       // 139: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),       // 140: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),        // 141: flow.v1.SocketPlace
+	(*Point)(nil),              // 142: flow.v1.Point
+	(*ModelChange)(nil),        // 143: flow.v1.ModelChange
+	(*Report)(nil),             // 144: flow.v1.Report
+	(*DeploymentReport)(nil),   // 145: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),         // 146: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),  // 147: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),       // 148: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),    // 149: flow.v1.SetFeatureLevel
+	(*Replica)(nil),            // 150: flow.v1.Replica
+	(*GroupPlacement)(nil),     // 151: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),          // 152: flow.v1.ErrorInfo
+	(*Location)(nil),           // 153: flow.v1.Location
+	(*Reply)(nil),              // 154: flow.v1.Reply
+	(*Replies)(nil),            // 155: flow.v1.Replies
+	(*ChunkPut)(nil),           // 156: flow.v1.ChunkPut
+	(*Enqueued)(nil),           // 157: flow.v1.Enqueued
+	(*Changed)(nil),            // 158: flow.v1.Changed
+	(*Deliveries)(nil),         // 159: flow.v1.Deliveries
+	(*Completed)(nil),          // 160: flow.v1.Completed
+	(*CallReply)(nil),          // 161: flow.v1.CallReply
+	(*DeadLetter)(nil),         // 162: flow.v1.DeadLetter
+	(*Start)(nil),              // 163: flow.v1.Start
+	(*Abort)(nil),              // 164: flow.v1.Abort
+	(*MapWrites)(nil),          // 165: flow.v1.MapWrites
+	(*MapEntry)(nil),           // 166: flow.v1.MapEntry
+	(*MapInfo)(nil),            // 167: flow.v1.MapInfo
+	(*MapRange)(nil),           // 168: flow.v1.MapRange
+	(*MapPage)(nil),            // 169: flow.v1.MapPage
+	(*Notified)(nil),           // 170: flow.v1.Notified
+	(*ItemsAdded)(nil),         // 171: flow.v1.ItemsAdded
+	(*Scheduled)(nil),          // 172: flow.v1.Scheduled
+	(*ScheduleDue)(nil),        // 173: flow.v1.ScheduleDue
+	(*Ended)(nil),              // 174: flow.v1.Ended
+	(*Manifest)(nil),           // 175: flow.v1.Manifest
+	(*AppSocket)(nil),          // 176: flow.v1.AppSocket
+	(*Progress)(nil),           // 177: flow.v1.Progress
+	(*BlobPlacement)(nil),      // 178: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),         // 179: flow.v1.BlobRecord
+	(*BlobRecords)(nil),        // 180: flow.v1.BlobRecords
+	(*PutBlobs)(nil),           // 181: flow.v1.PutBlobs
+	(*SealBlobs)(nil),          // 182: flow.v1.SealBlobs
+	(*SetUpload)(nil),          // 183: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),         // 184: flow.v1.LeaseBlobs
+	nil,                        // 185: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),          // 186: flow.v1.FunctionKind
+	(*Code)(nil),               // 187: flow.v1.Code
+	(*ExternalCode)(nil),       // 188: flow.v1.ExternalCode
+	(*Object)(nil),             // 189: flow.v1.Object
+	(*Setting)(nil),            // 190: flow.v1.Setting
+	(*Webhook)(nil),            // 191: flow.v1.Webhook
+	(ArgumentKind)(0),          // 192: flow.v1.ArgumentKind
+	(Kind)(0),                  // 193: flow.v1.Kind
+	(*StoredCommit)(nil),       // 194: flow.v1.StoredCommit
+	(*Socket)(nil),             // 195: flow.v1.Socket
+	(*BuildProblem)(nil),       // 196: flow.v1.BuildProblem
+	(*BackupStatus)(nil),       // 197: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	11,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -17511,8 +17692,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	20,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	38,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	184, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	175, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	186, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	177, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	19,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	19,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	18,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -17522,7 +17703,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	10,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
 	10,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
 	19,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	80,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	82,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	25,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	10,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	28,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
@@ -17550,50 +17731,50 @@ var file_messages_commands_proto_depIdxs = []int32{
 	37,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
 	10,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
 	19,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	93,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	95,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	55,  // 51: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	5,   // 52: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	12,  // 53: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	11,  // 54: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	99,  // 55: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	175, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	101, // 55: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	177, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	57,  // 57: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	185, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	187, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	65,  // 59: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	185, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	81,  // 61: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	82,  // 62: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	124, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	80,  // 64: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	68,  // 65: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	184, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	95,  // 67: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	68,  // 68: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	70,  // 69: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	187, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	83,  // 61: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	84,  // 62: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	126, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	82,  // 64: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	70,  // 65: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	186, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	97,  // 67: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	70,  // 68: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	72,  // 69: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
 	10,  // 70: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	73,  // 71: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	75,  // 71: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
 	10,  // 72: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	72,  // 73: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	76,  // 74: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	73,  // 75: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	72,  // 76: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	150, // 77: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	85,  // 78: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	88,  // 79: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	74,  // 73: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	78,  // 74: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	75,  // 75: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	74,  // 76: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	152, // 77: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	87,  // 78: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	90,  // 79: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	22,  // 80: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
 	49,  // 81: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
 	28,  // 82: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	88,  // 83: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	93,  // 84: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	103, // 85: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	102, // 86: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	163, // 87: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	90,  // 83: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	95,  // 84: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	105, // 85: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	104, // 86: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	165, // 87: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
 	20,  // 88: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
 	10,  // 89: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	101, // 90: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	101, // 91: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	101, // 92: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	100, // 93: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	103, // 90: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	103, // 91: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	103, // 92: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	102, // 93: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
 	12,  // 94: flow.v1.AskReply.error:type_name -> flow.v1.Failure
 	6,   // 95: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
 	10,  // 96: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
@@ -17604,103 +17785,104 @@ var file_messages_commands_proto_depIdxs = []int32{
 	7,   // 101: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
 	0,   // 102: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
 	12,  // 103: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	106, // 104: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	103, // 105: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	107, // 106: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	107, // 107: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	109, // 108: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	184, // 109: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	108, // 104: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	105, // 105: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	109, // 106: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	109, // 107: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	111, // 108: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	186, // 109: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
 	22,  // 110: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	116, // 111: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	183, // 112: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	186, // 113: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	116, // 114: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	187, // 115: flow.v1.Create.object:type_name -> flow.v1.Object
-	123, // 116: flow.v1.Create.functions:type_name -> flow.v1.Function
-	174, // 117: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	122, // 118: flow.v1.Create.by:type_name -> flow.v1.By
-	124, // 119: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	184, // 120: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	188, // 121: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	189, // 122: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	190, // 123: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	191, // 124: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	187, // 125: flow.v1.Update.object:type_name -> flow.v1.Object
-	123, // 126: flow.v1.Update.functions:type_name -> flow.v1.Function
-	174, // 127: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	122, // 128: flow.v1.Update.by:type_name -> flow.v1.By
-	132, // 129: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	191, // 130: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	122, // 131: flow.v1.Delete.by:type_name -> flow.v1.By
-	192, // 132: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	122, // 133: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	122, // 134: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	122, // 135: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	191, // 136: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	122, // 137: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	150, // 138: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	193, // 139: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	193, // 140: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	132, // 141: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	122, // 142: flow.v1.Rollback.by:type_name -> flow.v1.By
-	136, // 143: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	141, // 144: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	122, // 145: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	139, // 146: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	140, // 147: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	121, // 148: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	125, // 149: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	126, // 150: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	143, // 151: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	187, // 152: flow.v1.Report.workers:type_name -> flow.v1.Object
-	173, // 153: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	173, // 154: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	148, // 155: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	194, // 156: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	148, // 157: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	8,   // 158: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	151, // 159: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	150, // 160: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	155, // 161: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	156, // 162: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	158, // 163: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	159, // 164: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	153, // 165: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	154, // 166: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	79,  // 167: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	178, // 168: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	152, // 169: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 170: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	187, // 171: flow.v1.Changed.object:type_name -> flow.v1.Object
-	157, // 172: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	187, // 173: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 174: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	14,  // 175: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	113, // 176: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	14,  // 177: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	10,  // 178: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	9,   // 179: flow.v1.Start.again:type_name -> flow.v1.Again
-	185, // 180: flow.v1.Start.code:type_name -> flow.v1.Code
-	184, // 181: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	108, // 182: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	165, // 183: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	164, // 184: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	164, // 185: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	69,  // 186: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	14,  // 187: flow.v1.Ended.call:type_name -> flow.v1.Call
-	123, // 188: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	174, // 189: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	193, // 190: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	176, // 191: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	176, // 192: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	177, // 193: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	177, // 194: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	177, // 195: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	196, // [196:196] is the sub-list for method output_type
-	196, // [196:196] is the sub-list for method input_type
-	196, // [196:196] is the sub-list for extension type_name
-	196, // [196:196] is the sub-list for extension extendee
-	0,   // [0:196] is the sub-list for field type_name
+	118, // 111: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	185, // 112: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	188, // 113: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	118, // 114: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	189, // 115: flow.v1.Create.object:type_name -> flow.v1.Object
+	125, // 116: flow.v1.Create.functions:type_name -> flow.v1.Function
+	176, // 117: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	124, // 118: flow.v1.Create.by:type_name -> flow.v1.By
+	126, // 119: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	186, // 120: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	190, // 121: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	191, // 122: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	192, // 123: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	193, // 124: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	189, // 125: flow.v1.Update.object:type_name -> flow.v1.Object
+	125, // 126: flow.v1.Update.functions:type_name -> flow.v1.Function
+	176, // 127: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	124, // 128: flow.v1.Update.by:type_name -> flow.v1.By
+	134, // 129: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	193, // 130: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	124, // 131: flow.v1.Delete.by:type_name -> flow.v1.By
+	194, // 132: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	124, // 133: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	124, // 134: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	124, // 135: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	193, // 136: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	124, // 137: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	152, // 138: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	195, // 139: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	195, // 140: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	134, // 141: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	124, // 142: flow.v1.Rollback.by:type_name -> flow.v1.By
+	138, // 143: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	143, // 144: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	124, // 145: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	141, // 146: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	142, // 147: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	123, // 148: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	127, // 149: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	128, // 150: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	145, // 151: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	189, // 152: flow.v1.Report.workers:type_name -> flow.v1.Object
+	175, // 153: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	196, // 154: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	175, // 155: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	150, // 156: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	197, // 157: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	150, // 158: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	8,   // 159: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	153, // 160: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	152, // 161: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	157, // 162: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	158, // 163: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	160, // 164: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	161, // 165: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	155, // 166: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	156, // 167: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	81,  // 168: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	180, // 169: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	154, // 170: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 171: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	189, // 172: flow.v1.Changed.object:type_name -> flow.v1.Object
+	159, // 173: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	189, // 174: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 175: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	14,  // 176: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	115, // 177: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	14,  // 178: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	10,  // 179: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	9,   // 180: flow.v1.Start.again:type_name -> flow.v1.Again
+	187, // 181: flow.v1.Start.code:type_name -> flow.v1.Code
+	186, // 182: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	110, // 183: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	167, // 184: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	166, // 185: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	166, // 186: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	71,  // 187: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	14,  // 188: flow.v1.Ended.call:type_name -> flow.v1.Call
+	125, // 189: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	176, // 190: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	195, // 191: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	178, // 192: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	178, // 193: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	179, // 194: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	179, // 195: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	179, // 196: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	197, // [197:197] is the sub-list for method output_type
+	197, // [197:197] is the sub-list for method input_type
+	197, // [197:197] is the sub-list for extension type_name
+	197, // [197:197] is the sub-list for extension extendee
+	0,   // [0:197] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -17712,23 +17894,23 @@ func file_messages_commands_proto_init() {
 	file_messages_options_proto_init()
 	file_messages_commands_proto_msgTypes[9].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[28].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[57].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[64].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[59].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[66].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[85].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[86].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[87].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[88].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[93].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[131].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[95].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[133].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[142].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[144].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -17745,7 +17927,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   174,
+			NumMessages:   176,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -65,6 +65,8 @@ const (
 	CommandRetryNow           CommandType = 82
 	CommandRewindCall         CommandType = 83
 	CommandSetDiskHold        CommandType = 84
+	CommandStoreCode          CommandType = 87
+	CommandPruneCode          CommandType = 88
 	CommandPutBlobs           CommandType = 90
 	CommandSealBlobs          CommandType = 91
 	CommandSetUpload          CommandType = 92
@@ -155,6 +157,8 @@ var commands = [...]description{
 	CommandRetryNow:           {make: func() proto.Message { return new(RetryNow) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRewindCall:         {make: func() proto.Message { return new(RewindCall) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetDiskHold:        {make: func() proto.Message { return new(SetDiskHold) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandStoreCode:          {make: func() proto.Message { return new(StoreCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandPruneCode:          {make: func() proto.Message { return new(PruneCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPutBlobs:           {make: func() proto.Message { return new(PutBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSealBlobs:          {make: func() proto.Message { return new(SealBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetUpload:          {make: func() proto.Message { return new(SetUpload) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -306,6 +310,10 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandRewindCall, true
 	case *SetDiskHold:
 		return CommandSetDiskHold, true
+	case *StoreCode:
+		return CommandStoreCode, true
+	case *PruneCode:
+		return CommandPruneCode, true
 	case *PutBlobs:
 		return CommandPutBlobs, true
 	case *SealBlobs:

@@ -18,6 +18,7 @@ type Environment struct {
 	Files       map[string]string // their values, by the variable that is to have each file's path
 	Closed      bool              // the network is: the worker leaves no core dump, and ends before the node when memory runs out
 	Notes       []string          // what a checkout on a developer's machine would have, and this one lacks
+	Warnings    []string          // why other nodes may be unable to run the same code with the same packages
 
 	Functions []*Function       // of the module, where its language does not tell them when it runs
 	Shell     string            // absolute path of the shell, for its functions

@@ -3797,6 +3797,78 @@ func (x *Worker) GetState() string {
 	return ""
 }
 
+// A reason why a node cannot run a processor's code as it was deployed, or why a new node might not.
+type BuildProblem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's ID.
+	Processor string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	// The node's name.
+	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	// Whether the node failed to build the serving commit. Otherwise the message is a warning.
+	Failed        bool   `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
+	Message       string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BuildProblem) Reset() {
+	*x = BuildProblem{}
+	mi := &file_messages_model_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BuildProblem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BuildProblem) ProtoMessage() {}
+
+func (x *BuildProblem) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BuildProblem.ProtoReflect.Descriptor instead.
+func (*BuildProblem) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *BuildProblem) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *BuildProblem) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *BuildProblem) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
+func (x *BuildProblem) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // The placement of some of a processor's slots on one node.
 type Deployment struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3826,7 +3898,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +3910,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +3923,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{18}
+	return file_messages_model_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Deployment) GetProcessor() string {
@@ -3954,7 +4026,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3966,7 +4038,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3979,7 +4051,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{19}
+	return file_messages_model_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *User) GetEmail() string {
@@ -4066,7 +4138,7 @@ type OIDCAccount struct {
 
 func (x *OIDCAccount) Reset() {
 	*x = OIDCAccount{}
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4078,7 +4150,7 @@ func (x *OIDCAccount) String() string {
 func (*OIDCAccount) ProtoMessage() {}
 
 func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4091,7 +4163,7 @@ func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCAccount.ProtoReflect.Descriptor instead.
 func (*OIDCAccount) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{20}
+	return file_messages_model_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OIDCAccount) GetIssuer() string {
@@ -4125,7 +4197,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4137,7 +4209,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4150,7 +4222,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{21}
+	return file_messages_model_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Role) GetPrivileges() []string {
@@ -4186,7 +4258,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4198,7 +4270,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4211,7 +4283,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{22}
+	return file_messages_model_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Token) GetUser() string {
@@ -4286,7 +4358,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4298,7 +4370,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4311,7 +4383,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{23}
+	return file_messages_model_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -4369,7 +4441,7 @@ type JoinToken struct {
 
 func (x *JoinToken) Reset() {
 	*x = JoinToken{}
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4381,7 +4453,7 @@ func (x *JoinToken) String() string {
 func (*JoinToken) ProtoMessage() {}
 
 func (x *JoinToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4394,7 +4466,7 @@ func (x *JoinToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinToken.ProtoReflect.Descriptor instead.
 func (*JoinToken) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{24}
+	return file_messages_model_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JoinToken) GetScheduler() string {
@@ -4462,7 +4534,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4474,7 +4546,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4487,7 +4559,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{25}
+	return file_messages_model_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Quota) GetProcessors() []string {
@@ -4543,7 +4615,7 @@ type Audited struct {
 
 func (x *Audited) Reset() {
 	*x = Audited{}
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4555,7 +4627,7 @@ func (x *Audited) String() string {
 func (*Audited) ProtoMessage() {}
 
 func (x *Audited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4568,7 +4640,7 @@ func (x *Audited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Audited.ProtoReflect.Descriptor instead.
 func (*Audited) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{26}
+	return file_messages_model_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Audited) GetIndex() uint64 {
@@ -4672,7 +4744,7 @@ type Privilege struct {
 
 func (x *Privilege) Reset() {
 	*x = Privilege{}
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4684,7 +4756,7 @@ func (x *Privilege) String() string {
 func (*Privilege) ProtoMessage() {}
 
 func (x *Privilege) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4697,7 +4769,7 @@ func (x *Privilege) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Privilege.ProtoReflect.Descriptor instead.
 func (*Privilege) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{27}
+	return file_messages_model_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Privilege) GetRight() string {
@@ -4750,7 +4822,7 @@ type Sink struct {
 
 func (x *Sink) Reset() {
 	*x = Sink{}
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4762,7 +4834,7 @@ func (x *Sink) String() string {
 func (*Sink) ProtoMessage() {}
 
 func (x *Sink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4775,7 +4847,7 @@ func (x *Sink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sink.ProtoReflect.Descriptor instead.
 func (*Sink) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{28}
+	return file_messages_model_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Sink) GetTo() string {
@@ -4917,7 +4989,7 @@ type SinkProgress struct {
 
 func (x *SinkProgress) Reset() {
 	*x = SinkProgress{}
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4929,7 +5001,7 @@ func (x *SinkProgress) String() string {
 func (*SinkProgress) ProtoMessage() {}
 
 func (x *SinkProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4942,7 +5014,7 @@ func (x *SinkProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkProgress.ProtoReflect.Descriptor instead.
 func (*SinkProgress) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{29}
+	return file_messages_model_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SinkProgress) GetSink() string {
@@ -5085,7 +5157,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5097,7 +5169,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5110,7 +5182,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{30}
+	return file_messages_model_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Network) GetNetworkId() string {
@@ -5303,7 +5375,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5315,7 +5387,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5328,7 +5400,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{31}
+	return file_messages_model_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BackupStatus) GetTo() string {
@@ -5437,7 +5509,7 @@ type OIDCSettings struct {
 
 func (x *OIDCSettings) Reset() {
 	*x = OIDCSettings{}
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5449,7 +5521,7 @@ func (x *OIDCSettings) String() string {
 func (*OIDCSettings) ProtoMessage() {}
 
 func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5462,7 +5534,7 @@ func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCSettings.ProtoReflect.Descriptor instead.
 func (*OIDCSettings) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{32}
+	return file_messages_model_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *OIDCSettings) GetIssuer() string {
@@ -5536,7 +5608,7 @@ type StoredRepository struct {
 
 func (x *StoredRepository) Reset() {
 	*x = StoredRepository{}
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5548,7 +5620,7 @@ func (x *StoredRepository) String() string {
 func (*StoredRepository) ProtoMessage() {}
 
 func (x *StoredRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5561,7 +5633,7 @@ func (x *StoredRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRepository.ProtoReflect.Descriptor instead.
 func (*StoredRepository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{33}
+	return file_messages_model_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *StoredRepository) GetName() string {
@@ -5634,7 +5706,7 @@ type StoredCommit struct {
 
 func (x *StoredCommit) Reset() {
 	*x = StoredCommit{}
-	mi := &file_messages_model_proto_msgTypes[34]
+	mi := &file_messages_model_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5646,7 +5718,7 @@ func (x *StoredCommit) String() string {
 func (*StoredCommit) ProtoMessage() {}
 
 func (x *StoredCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[34]
+	mi := &file_messages_model_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5659,7 +5731,7 @@ func (x *StoredCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCommit.ProtoReflect.Descriptor instead.
 func (*StoredCommit) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{34}
+	return file_messages_model_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *StoredCommit) GetHash() string {
@@ -5723,7 +5795,7 @@ type SourceFile struct {
 
 func (x *SourceFile) Reset() {
 	*x = SourceFile{}
-	mi := &file_messages_model_proto_msgTypes[35]
+	mi := &file_messages_model_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5735,7 +5807,7 @@ func (x *SourceFile) String() string {
 func (*SourceFile) ProtoMessage() {}
 
 func (x *SourceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[35]
+	mi := &file_messages_model_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5748,7 +5820,7 @@ func (x *SourceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceFile.ProtoReflect.Descriptor instead.
 func (*SourceFile) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{35}
+	return file_messages_model_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SourceFile) GetName() string {
@@ -5782,7 +5854,7 @@ type Repository struct {
 
 func (x *Repository) Reset() {
 	*x = Repository{}
-	mi := &file_messages_model_proto_msgTypes[36]
+	mi := &file_messages_model_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5794,7 +5866,7 @@ func (x *Repository) String() string {
 func (*Repository) ProtoMessage() {}
 
 func (x *Repository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[36]
+	mi := &file_messages_model_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5807,7 +5879,7 @@ func (x *Repository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repository.ProtoReflect.Descriptor instead.
 func (*Repository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{36}
+	return file_messages_model_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Repository) GetPattern() string {
@@ -5854,7 +5926,7 @@ type Scheduler struct {
 
 func (x *Scheduler) Reset() {
 	*x = Scheduler{}
-	mi := &file_messages_model_proto_msgTypes[37]
+	mi := &file_messages_model_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5866,7 +5938,7 @@ func (x *Scheduler) String() string {
 func (*Scheduler) ProtoMessage() {}
 
 func (x *Scheduler) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[37]
+	mi := &file_messages_model_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5879,7 +5951,7 @@ func (x *Scheduler) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduler.ProtoReflect.Descriptor instead.
 func (*Scheduler) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{37}
+	return file_messages_model_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Scheduler) GetStrategy() string {
@@ -5909,7 +5981,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_messages_model_proto_msgTypes[38]
+	mi := &file_messages_model_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5921,7 +5993,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[38]
+	mi := &file_messages_model_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5934,7 +6006,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{38}
+	return file_messages_model_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -6349,7 +6421,12 @@ const file_messages_model_proto_rawDesc = "" +
 	" \x01(\x03R\x06memory\x12\x18\n" +
 	"\acputime\x18\v \x01(\x03R\acputime\x12\x14\n" +
 	"\x05calls\x18\f \x01(\x03R\x05calls\x12\x14\n" +
-	"\x05state\x18\r \x01(\tR\x05state\"\x90\x02\n" +
+	"\x05state\x18\r \x01(\tR\x05state\"r\n" +
+	"\fBuildProblem\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
+	"\x06failed\x18\x03 \x01(\bR\x06failed\x12\x18\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"\x90\x02\n" +
 	"\n" +
 	"Deployment\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
@@ -6618,7 +6695,7 @@ func file_messages_model_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_model_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_messages_model_proto_goTypes = []any{
 	(Kind)(0),                // 0: flow.v1.Kind
 	(FunctionKind)(0),        // 1: flow.v1.FunctionKind
@@ -6641,31 +6718,32 @@ var file_messages_model_proto_goTypes = []any{
 	(*ExternalCode)(nil),     // 18: flow.v1.ExternalCode
 	(*Agent)(nil),            // 19: flow.v1.Agent
 	(*Worker)(nil),           // 20: flow.v1.Worker
-	(*Deployment)(nil),       // 21: flow.v1.Deployment
-	(*User)(nil),             // 22: flow.v1.User
-	(*OIDCAccount)(nil),      // 23: flow.v1.OIDCAccount
-	(*Role)(nil),             // 24: flow.v1.Role
-	(*Token)(nil),            // 25: flow.v1.Token
-	(*Secret)(nil),           // 26: flow.v1.Secret
-	(*JoinToken)(nil),        // 27: flow.v1.JoinToken
-	(*Quota)(nil),            // 28: flow.v1.Quota
-	(*Audited)(nil),          // 29: flow.v1.Audited
-	(*Privilege)(nil),        // 30: flow.v1.Privilege
-	(*Sink)(nil),             // 31: flow.v1.Sink
-	(*SinkProgress)(nil),     // 32: flow.v1.SinkProgress
-	(*Network)(nil),          // 33: flow.v1.Network
-	(*BackupStatus)(nil),     // 34: flow.v1.BackupStatus
-	(*OIDCSettings)(nil),     // 35: flow.v1.OIDCSettings
-	(*StoredRepository)(nil), // 36: flow.v1.StoredRepository
-	(*StoredCommit)(nil),     // 37: flow.v1.StoredCommit
-	(*SourceFile)(nil),       // 38: flow.v1.SourceFile
-	(*Repository)(nil),       // 39: flow.v1.Repository
-	(*Scheduler)(nil),        // 40: flow.v1.Scheduler
-	(*StatusChange)(nil),     // 41: flow.v1.StatusChange
-	nil,                      // 42: flow.v1.Processor.ResourcesEntry
-	nil,                      // 43: flow.v1.Node.ResourcesEntry
-	nil,                      // 44: flow.v1.Quota.ResourcesEntry
-	(*Source)(nil),           // 45: flow.v1.Source
+	(*BuildProblem)(nil),     // 21: flow.v1.BuildProblem
+	(*Deployment)(nil),       // 22: flow.v1.Deployment
+	(*User)(nil),             // 23: flow.v1.User
+	(*OIDCAccount)(nil),      // 24: flow.v1.OIDCAccount
+	(*Role)(nil),             // 25: flow.v1.Role
+	(*Token)(nil),            // 26: flow.v1.Token
+	(*Secret)(nil),           // 27: flow.v1.Secret
+	(*JoinToken)(nil),        // 28: flow.v1.JoinToken
+	(*Quota)(nil),            // 29: flow.v1.Quota
+	(*Audited)(nil),          // 30: flow.v1.Audited
+	(*Privilege)(nil),        // 31: flow.v1.Privilege
+	(*Sink)(nil),             // 32: flow.v1.Sink
+	(*SinkProgress)(nil),     // 33: flow.v1.SinkProgress
+	(*Network)(nil),          // 34: flow.v1.Network
+	(*BackupStatus)(nil),     // 35: flow.v1.BackupStatus
+	(*OIDCSettings)(nil),     // 36: flow.v1.OIDCSettings
+	(*StoredRepository)(nil), // 37: flow.v1.StoredRepository
+	(*StoredCommit)(nil),     // 38: flow.v1.StoredCommit
+	(*SourceFile)(nil),       // 39: flow.v1.SourceFile
+	(*Repository)(nil),       // 40: flow.v1.Repository
+	(*Scheduler)(nil),        // 41: flow.v1.Scheduler
+	(*StatusChange)(nil),     // 42: flow.v1.StatusChange
+	nil,                      // 43: flow.v1.Processor.ResourcesEntry
+	nil,                      // 44: flow.v1.Node.ResourcesEntry
+	nil,                      // 45: flow.v1.Quota.ResourcesEntry
+	(*Source)(nil),           // 46: flow.v1.Source
 }
 var file_messages_model_proto_depIdxs = []int32{
 	0,  // 0: flow.v1.Object.kind:type_name -> flow.v1.Kind
@@ -6678,21 +6756,21 @@ var file_messages_model_proto_depIdxs = []int32{
 	17, // 7: flow.v1.Object.node:type_name -> flow.v1.Node
 	19, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
 	20, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
-	21, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
-	22, // 11: flow.v1.Object.user:type_name -> flow.v1.User
-	24, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
-	30, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
-	33, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
-	40, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
-	25, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
-	26, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
-	31, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
-	45, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
-	27, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
-	28, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
+	22, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
+	23, // 11: flow.v1.Object.user:type_name -> flow.v1.User
+	25, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
+	31, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
+	34, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
+	41, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
+	26, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
+	27, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
+	32, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
+	46, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
+	28, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
+	29, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
 	9,  // 22: flow.v1.Processor.serving:type_name -> flow.v1.Code
 	10, // 23: flow.v1.Processor.overrides:type_name -> flow.v1.Override
-	42, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
+	43, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
 	6,  // 25: flow.v1.Processor.canary_run:type_name -> flow.v1.CanaryRun
 	8,  // 26: flow.v1.CanaryCounts.functions:type_name -> flow.v1.CanaryFunction
 	10, // 27: flow.v1.Code.overrides:type_name -> flow.v1.Override
@@ -6701,15 +6779,15 @@ var file_messages_model_proto_depIdxs = []int32{
 	15, // 30: flow.v1.Task.settings:type_name -> flow.v1.Setting
 	14, // 31: flow.v1.Task.webhook:type_name -> flow.v1.Webhook
 	2,  // 32: flow.v1.Argument.kind:type_name -> flow.v1.ArgumentKind
-	43, // 33: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
+	44, // 33: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
 	18, // 34: flow.v1.Node.external:type_name -> flow.v1.ExternalCode
-	23, // 35: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
-	44, // 36: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
+	24, // 35: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
+	45, // 36: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
 	0,  // 37: flow.v1.Audited.kind:type_name -> flow.v1.Kind
-	32, // 38: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
-	39, // 39: flow.v1.Network.repositories:type_name -> flow.v1.Repository
-	35, // 40: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
-	38, // 41: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
+	33, // 38: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
+	40, // 39: flow.v1.Network.repositories:type_name -> flow.v1.Repository
+	36, // 40: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
+	39, // 41: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
 	42, // [42:42] is the sub-list for method output_type
 	42, // [42:42] is the sub-list for method input_type
 	42, // [42:42] is the sub-list for extension type_name
@@ -6755,7 +6833,7 @@ func file_messages_model_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_model_proto_rawDesc), len(file_messages_model_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -267,6 +267,7 @@ type QueryRequest struct {
 	//	*QueryRequest_Items
 	//	*QueryRequest_Journal
 	//	*QueryRequest_Pins
+	//	*QueryRequest_Code
 	//	*QueryRequest_Map
 	//	*QueryRequest_Notifications
 	//	*QueryRequest_Metrics
@@ -572,6 +573,15 @@ func (x *QueryRequest) GetPins() *PinsQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetCode() *CodeQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Code); ok {
+			return x.Code
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetMap() *MapQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Map); ok {
@@ -812,6 +822,10 @@ type QueryRequest_Pins struct {
 	Pins *PinsQuery `protobuf:"bytes,84,opt,name=pins,proto3,oneof"`
 }
 
+type QueryRequest_Code struct {
+	Code *CodeQuery `protobuf:"bytes,450,opt,name=code,proto3,oneof"` // from LevelStoredCode on
+}
+
 type QueryRequest_Map struct {
 	Map *MapQuery `protobuf:"bytes,310,opt,name=map,proto3,oneof"` // from LevelStoredMaps on
 }
@@ -917,6 +931,8 @@ func (*QueryRequest_Items) isQueryRequest_Query() {}
 func (*QueryRequest_Journal) isQueryRequest_Query() {}
 
 func (*QueryRequest_Pins) isQueryRequest_Query() {}
+
+func (*QueryRequest_Code) isQueryRequest_Query() {}
 
 func (*QueryRequest_Map) isQueryRequest_Query() {}
 
@@ -2569,6 +2585,7 @@ type QueryResponse struct {
 	Items          *ItemsResponse         `protobuf:"bytes,82,opt,name=items,proto3" json:"items,omitempty"`
 	Journal        *Journal               `protobuf:"bytes,83,opt,name=journal,proto3" json:"journal,omitempty"`
 	Pins           []*Pin                 `protobuf:"bytes,84,rep,name=pins,proto3" json:"pins,omitempty"`
+	Code           *StoredCode            `protobuf:"bytes,450,opt,name=code,proto3" json:"code,omitempty"`
 	Map            *MapPage               `protobuf:"bytes,310,opt,name=map,proto3" json:"map,omitempty"`
 	Notifications  *WatchActorResponse    `protobuf:"bytes,311,opt,name=notifications,proto3" json:"notifications,omitempty"`
 	Metrics        *StoredMetrics         `protobuf:"bytes,120,opt,name=metrics,proto3" json:"metrics,omitempty"`
@@ -2774,6 +2791,13 @@ func (x *QueryResponse) GetJournal() *Journal {
 func (x *QueryResponse) GetPins() []*Pin {
 	if x != nil {
 		return x.Pins
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetCode() *StoredCode {
+	if x != nil {
+		return x.Code
 	}
 	return nil
 }
@@ -6048,6 +6072,205 @@ func (x *ActorsQuery) GetActorIds() []string {
 	return nil
 }
 
+// CodeQuery requests what StoreCode has stored for a commit.
+type CodeQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
+	Build         string                 `protobuf:"bytes,3,opt,name=build,proto3" json:"build,omitempty"` // selects a package record
+	Pack          bool                   `protobuf:"varint,4,opt,name=pack,proto3" json:"pack,omitempty"`  // selects the pack's data
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeQuery) Reset() {
+	*x = CodeQuery{}
+	mi := &file_messages_peer_proto_msgTypes[79]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeQuery) ProtoMessage() {}
+
+func (x *CodeQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[79]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeQuery.ProtoReflect.Descriptor instead.
+func (*CodeQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{79}
+}
+
+func (x *CodeQuery) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *CodeQuery) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *CodeQuery) GetBuild() string {
+	if x != nil {
+		return x.Build
+	}
+	return ""
+}
+
+func (x *CodeQuery) GetPack() bool {
+	if x != nil {
+		return x.Pack
+	}
+	return false
+}
+
+// CodeRequest is a CodeQuery that a build sends to a server.
+type CodeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Query         *CodeQuery             `protobuf:"bytes,1,opt,name=query,proto3" json:"query,omitempty"`       // the server adds the pool to its build
+	Packages      []byte                 `protobuf:"bytes,2,opt,name=packages,proto3" json:"packages,omitempty"` // becomes the build's record, unless it has one
+	Offset        uint64                 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`    // in the pack
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeRequest) Reset() {
+	*x = CodeRequest{}
+	mi := &file_messages_peer_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeRequest) ProtoMessage() {}
+
+func (x *CodeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeRequest.ProtoReflect.Descriptor instead.
+func (*CodeRequest) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *CodeRequest) GetQuery() *CodeQuery {
+	if x != nil {
+		return x.Query
+	}
+	return nil
+}
+
+func (x *CodeRequest) GetPackages() []byte {
+	if x != nil {
+		return x.Packages
+	}
+	return nil
+}
+
+func (x *CodeRequest) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+// StoredCode is the response to a CodeQuery or a CodeRequest.
+type StoredCode struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PackSize      uint64                 `protobuf:"varint,1,opt,name=pack_size,json=packSize,proto3" json:"pack_size,omitempty"` // 0 if no pack is stored
+	Pack          []byte                 `protobuf:"bytes,2,opt,name=pack,proto3" json:"pack,omitempty"`                          // for a CodeRequest, the chunk at its offset
+	Blob          []byte                 `protobuf:"bytes,3,opt,name=blob,proto3" json:"blob,omitempty"`                          // as in StoreCode; only for a CodeQuery
+	Packages      []byte                 `protobuf:"bytes,4,opt,name=packages,proto3" json:"packages,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredCode) Reset() {
+	*x = StoredCode{}
+	mi := &file_messages_peer_proto_msgTypes[81]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredCode) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredCode) ProtoMessage() {}
+
+func (x *StoredCode) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[81]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredCode.ProtoReflect.Descriptor instead.
+func (*StoredCode) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{81}
+}
+
+func (x *StoredCode) GetPackSize() uint64 {
+	if x != nil {
+		return x.PackSize
+	}
+	return 0
+}
+
+func (x *StoredCode) GetPack() []byte {
+	if x != nil {
+		return x.Pack
+	}
+	return nil
+}
+
+func (x *StoredCode) GetBlob() []byte {
+	if x != nil {
+		return x.Blob
+	}
+	return nil
+}
+
+func (x *StoredCode) GetPackages() []byte {
+	if x != nil {
+		return x.Packages
+	}
+	return nil
+}
+
 // PinsQuery requests the code that open calls are pinned to.
 type PinsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6059,7 +6282,7 @@ type PinsQuery struct {
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6071,7 +6294,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[79]
+	mi := &file_messages_peer_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6084,7 +6307,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{79}
+	return file_messages_peer_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -6111,7 +6334,7 @@ type CanaryQuery struct {
 
 func (x *CanaryQuery) Reset() {
 	*x = CanaryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6123,7 +6346,7 @@ func (x *CanaryQuery) String() string {
 func (*CanaryQuery) ProtoMessage() {}
 
 func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[80]
+	mi := &file_messages_peer_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6136,7 +6359,7 @@ func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
 func (*CanaryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{80}
+	return file_messages_peer_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CanaryQuery) GetProcessor() string {
@@ -6159,7 +6382,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6171,7 +6394,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[81]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6184,7 +6407,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{81}
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -6227,7 +6450,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6239,7 +6462,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6252,7 +6475,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -6280,7 +6503,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6292,7 +6515,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6305,7 +6528,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -6334,7 +6557,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6346,7 +6569,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6359,7 +6582,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -6400,7 +6623,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6412,7 +6635,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6425,7 +6648,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -6501,7 +6724,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6513,7 +6736,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6526,7 +6749,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -6554,7 +6777,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6566,7 +6789,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6579,7 +6802,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+	return file_messages_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -6625,7 +6848,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6637,7 +6860,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6650,7 +6873,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{88}
+	return file_messages_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -6798,7 +7021,7 @@ type ExternalStatus struct {
 
 func (x *ExternalStatus) Reset() {
 	*x = ExternalStatus{}
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6810,7 +7033,7 @@ func (x *ExternalStatus) String() string {
 func (*ExternalStatus) ProtoMessage() {}
 
 func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6823,7 +7046,7 @@ func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalStatus.ProtoReflect.Descriptor instead.
 func (*ExternalStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+	return file_messages_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ExternalStatus) GetReady() bool {
@@ -6858,7 +7081,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6870,7 +7093,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6883,7 +7106,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{90}
+	return file_messages_peer_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -6918,7 +7141,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6930,7 +7153,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6943,7 +7166,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{91}
+	return file_messages_peer_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -6979,7 +7202,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6991,7 +7214,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7004,7 +7227,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{92}
+	return file_messages_peer_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -7104,7 +7327,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7116,7 +7339,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7129,7 +7352,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{93}
+	return file_messages_peer_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -7164,7 +7387,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7176,7 +7399,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7189,7 +7412,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{94}
+	return file_messages_peer_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -7217,7 +7440,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7229,7 +7452,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7242,7 +7465,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{95}
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -7277,7 +7500,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7289,7 +7512,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7302,7 +7525,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{96}
+	return file_messages_peer_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -7332,7 +7555,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7344,7 +7567,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7357,7 +7580,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{97}
+	return file_messages_peer_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -7398,7 +7621,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7410,7 +7633,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7423,7 +7646,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+	return file_messages_peer_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -7453,7 +7676,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7465,7 +7688,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7478,7 +7701,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{99}
+	return file_messages_peer_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -7508,7 +7731,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7520,7 +7743,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7533,7 +7756,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{100}
+	return file_messages_peer_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -7574,7 +7797,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7586,7 +7809,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7599,7 +7822,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{101}
+	return file_messages_peer_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -7632,7 +7855,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xb4\x10\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xdf\x10\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -7661,7 +7884,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06actors\x18Q \x01(\v2\x14.flow.v1.ActorsQueryH\x00R\x06actors\x12-\n" +
 	"\x05items\x18R \x01(\v2\x15.flow.v1.ItemsRequestH\x00R\x05items\x126\n" +
 	"\ajournal\x18S \x01(\v2\x1a.flow.v1.GetJournalRequestH\x00R\ajournal\x12(\n" +
-	"\x04pins\x18T \x01(\v2\x12.flow.v1.PinsQueryH\x00R\x04pins\x12&\n" +
+	"\x04pins\x18T \x01(\v2\x12.flow.v1.PinsQueryH\x00R\x04pins\x12)\n" +
+	"\x04code\x18\xc2\x03 \x01(\v2\x12.flow.v1.CodeQueryH\x00R\x04code\x12&\n" +
 	"\x03map\x18\xb6\x02 \x01(\v2\x11.flow.v1.MapQueryH\x00R\x03map\x12D\n" +
 	"\rnotifications\x18\xb7\x02 \x01(\v2\x1b.flow.v1.NotificationsQueryH\x00R\rnotifications\x121\n" +
 	"\ametrics\x18x \x01(\v2\x15.flow.v1.MetricsQueryH\x00R\ametrics\x121\n" +
@@ -7803,7 +8027,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xc2\r\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xec\r\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -7827,7 +8051,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06actors\x18Q \x01(\v2\x1b.flow.v1.ListActorsResponseR\x06actors\x12,\n" +
 	"\x05items\x18R \x01(\v2\x16.flow.v1.ItemsResponseR\x05items\x12*\n" +
 	"\ajournal\x18S \x01(\v2\x10.flow.v1.JournalR\ajournal\x12 \n" +
-	"\x04pins\x18T \x03(\v2\f.flow.v1.PinR\x04pins\x12#\n" +
+	"\x04pins\x18T \x03(\v2\f.flow.v1.PinR\x04pins\x12(\n" +
+	"\x04code\x18\xc2\x03 \x01(\v2\x13.flow.v1.StoredCodeR\x04code\x12#\n" +
 	"\x03map\x18\xb6\x02 \x01(\v2\x10.flow.v1.MapPageR\x03map\x12B\n" +
 	"\rnotifications\x18\xb7\x02 \x01(\v2\x1b.flow.v1.WatchActorResponseR\rnotifications\x120\n" +
 	"\ametrics\x18x \x01(\v2\x16.flow.v1.StoredMetricsR\ametrics\x12/\n" +
@@ -8083,7 +8308,22 @@ const file_messages_peer_proto_rawDesc = "" +
 	"page_token\x18\x05 \x01(\tR\tpageToken\x12\x14\n" +
 	"\x05state\x18\x06 \x01(\bR\x05state\x12\x1b\n" +
 	"\tactor_ids\x18\a \x03(\tR\bactorIdsB\v\n" +
-	"\t_actor_id\"D\n" +
+	"\t_actor_id\"k\n" +
+	"\tCodeQuery\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
+	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x14\n" +
+	"\x05build\x18\x03 \x01(\tR\x05build\x12\x12\n" +
+	"\x04pack\x18\x04 \x01(\bR\x04pack\"k\n" +
+	"\vCodeRequest\x12(\n" +
+	"\x05query\x18\x01 \x01(\v2\x12.flow.v1.CodeQueryR\x05query\x12\x1a\n" +
+	"\bpackages\x18\x02 \x01(\fR\bpackages\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\x04R\x06offset\"m\n" +
+	"\n" +
+	"StoredCode\x12\x1b\n" +
+	"\tpack_size\x18\x01 \x01(\x04R\bpackSize\x12\x12\n" +
+	"\x04pack\x18\x02 \x01(\fR\x04pack\x12\x12\n" +
+	"\x04blob\x18\x03 \x01(\fR\x04blob\x12\x1a\n" +
+	"\bpackages\x18\x04 \x01(\fR\bpackages\"D\n" +
 	"\tPinsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x19\n" +
 	"\astalled\x18\x90\x03 \x01(\bR\astalled\"+\n" +
@@ -8216,7 +8456,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 108)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -8297,85 +8537,88 @@ var file_messages_peer_proto_goTypes = []any{
 	(*MapQuery)(nil),                // 76: flow.v1.MapQuery
 	(*NotificationsQuery)(nil),      // 77: flow.v1.NotificationsQuery
 	(*ActorsQuery)(nil),             // 78: flow.v1.ActorsQuery
-	(*PinsQuery)(nil),               // 79: flow.v1.PinsQuery
-	(*CanaryQuery)(nil),             // 80: flow.v1.CanaryQuery
-	(*Pin)(nil),                     // 81: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 82: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 83: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 84: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 85: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 86: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 87: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 88: flow.v1.WorkerView
-	(*ExternalStatus)(nil),          // 89: flow.v1.ExternalStatus
-	(*WorkerAssignment)(nil),        // 90: flow.v1.WorkerAssignment
-	(*WorkerLeaveRequest)(nil),      // 91: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 92: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 93: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 94: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 95: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 96: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 97: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 98: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 99: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 100: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 101: flow.v1.LeaseStatus
-	nil,                             // 102: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 103: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 104: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 105: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 106: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 107: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 108: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 109: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 110: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 111: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 112: flow.v1.GetJournalRequest
-	(*GetDemandRequest)(nil),        // 113: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 114: flow.v1.Sight
-	(CallState)(0),                  // 115: flow.v1.CallState
-	(*Progress)(nil),                // 116: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 117: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 118: flow.v1.DeadLetter
-	(*Call)(nil),                    // 119: flow.v1.Call
-	(*Gate)(nil),                    // 120: flow.v1.Gate
-	(*ScheduleState)(nil),           // 121: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 122: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 123: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 124: flow.v1.Replies
-	(*SinkProgress)(nil),            // 125: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 126: flow.v1.SourceReport
-	(*Pressure)(nil),                // 127: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 128: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 129: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 130: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 131: flow.v1.Journal
-	(*MapPage)(nil),                 // 132: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 133: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 134: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 135: flow.v1.BlobRecords
-	(*Recording)(nil),               // 136: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 137: flow.v1.CanaryCounts
-	(*Start)(nil),                   // 138: flow.v1.Start
-	(*Enqueue)(nil),                 // 139: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 140: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 141: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 142: flow.v1.Notice
-	(*LogPlace)(nil),                // 143: flow.v1.LogPlace
-	(*Manifest)(nil),                // 144: flow.v1.Manifest
-	(*Code)(nil),                    // 145: flow.v1.Code
-	(*Function)(nil),                // 146: flow.v1.Function
-	(*MapRange)(nil),                // 147: flow.v1.MapRange
-	(*ErrorInfo)(nil),               // 148: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 149: flow.v1.Object
-	(*Repository)(nil),              // 150: flow.v1.Repository
-	(*SetUpload)(nil),               // 151: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 152: flow.v1.BlobRecord
+	(*CodeQuery)(nil),               // 79: flow.v1.CodeQuery
+	(*CodeRequest)(nil),             // 80: flow.v1.CodeRequest
+	(*StoredCode)(nil),              // 81: flow.v1.StoredCode
+	(*PinsQuery)(nil),               // 82: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 83: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 84: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 85: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 86: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 87: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 88: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 89: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 90: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 91: flow.v1.WorkerView
+	(*ExternalStatus)(nil),          // 92: flow.v1.ExternalStatus
+	(*WorkerAssignment)(nil),        // 93: flow.v1.WorkerAssignment
+	(*WorkerLeaveRequest)(nil),      // 94: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 95: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 96: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 97: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 98: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 99: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 100: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 101: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 102: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 103: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 104: flow.v1.LeaseStatus
+	nil,                             // 105: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 106: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 107: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 108: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 109: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 110: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 111: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 112: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 113: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 114: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 115: flow.v1.GetJournalRequest
+	(*GetDemandRequest)(nil),        // 116: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 117: flow.v1.Sight
+	(CallState)(0),                  // 118: flow.v1.CallState
+	(*Progress)(nil),                // 119: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 120: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 121: flow.v1.DeadLetter
+	(*Call)(nil),                    // 122: flow.v1.Call
+	(*Gate)(nil),                    // 123: flow.v1.Gate
+	(*ScheduleState)(nil),           // 124: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 125: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 126: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 127: flow.v1.Replies
+	(*SinkProgress)(nil),            // 128: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 129: flow.v1.SourceReport
+	(*Pressure)(nil),                // 130: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 131: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 132: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 133: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 134: flow.v1.Journal
+	(*MapPage)(nil),                 // 135: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 136: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 137: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 138: flow.v1.BlobRecords
+	(*Recording)(nil),               // 139: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 140: flow.v1.CanaryCounts
+	(*Start)(nil),                   // 141: flow.v1.Start
+	(*Enqueue)(nil),                 // 142: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 143: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 144: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 145: flow.v1.Notice
+	(*LogPlace)(nil),                // 146: flow.v1.LogPlace
+	(*Manifest)(nil),                // 147: flow.v1.Manifest
+	(*Code)(nil),                    // 148: flow.v1.Code
+	(*Function)(nil),                // 149: flow.v1.Function
+	(*MapRange)(nil),                // 150: flow.v1.MapRange
+	(*ErrorInfo)(nil),               // 151: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 152: flow.v1.Object
+	(*Repository)(nil),              // 153: flow.v1.Repository
+	(*SetUpload)(nil),               // 154: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 155: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	105, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	108, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	106, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	109, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -8384,124 +8627,127 @@ var file_messages_peer_proto_depIdxs = []int32{
 	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	57,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	58,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	107, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	110, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	108, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	109, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	111, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	112, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	110, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	113, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
 	78,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	111, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	112, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	79,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	76,  // 27: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
-	77,  // 28: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
-	63,  // 29: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	66,  // 30: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	68,  // 31: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
-	8,   // 32: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	93,  // 33: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	94,  // 34: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	82,  // 35: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	20,  // 36: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	100, // 37: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	80,  // 38: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	113, // 39: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	106, // 40: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	114, // 41: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	102, // 42: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	103, // 43: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	115, // 44: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	116, // 45: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	104, // 46: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	19,  // 47: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	16,  // 48: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	117, // 49: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	118, // 50: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	119, // 51: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	32,  // 52: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	33,  // 53: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	120, // 54: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	25,  // 55: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	121, // 56: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	30,  // 57: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	28,  // 58: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	122, // 59: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	123, // 60: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	124, // 61: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	125, // 62: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	126, // 63: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	127, // 64: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	11,  // 65: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	18,  // 66: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	128, // 67: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	129, // 68: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	130, // 69: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	131, // 70: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	81,  // 71: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	132, // 72: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	133, // 73: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
-	64,  // 74: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	67,  // 75: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	69,  // 76: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	9,   // 77: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	134, // 78: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	135, // 79: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	95,  // 80: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	136, // 81: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	83,  // 82: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	101, // 83: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	137, // 84: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	119, // 85: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	119, // 86: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	119, // 87: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	138, // 88: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	42,  // 89: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	42,  // 90: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	139, // 91: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	119, // 92: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	49,  // 93: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	140, // 94: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	141, // 95: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	142, // 96: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	65,  // 97: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	143, // 98: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	143, // 99: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	116, // 100: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	144, // 101: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	144, // 102: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	145, // 103: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	146, // 104: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	75,  // 105: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	145, // 106: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	147, // 107: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	145, // 108: flow.v1.Pin.code:type_name -> flow.v1.Code
-	148, // 109: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	86,  // 110: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	86,  // 111: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	141, // 112: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	149, // 113: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	150, // 114: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	90,  // 115: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	149, // 116: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	89,  // 117: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	149, // 118: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	149, // 119: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	149, // 120: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	151, // 121: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	152, // 122: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 123: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	124, // [124:124] is the sub-list for method output_type
-	124, // [124:124] is the sub-list for method input_type
-	124, // [124:124] is the sub-list for extension type_name
-	124, // [124:124] is the sub-list for extension extendee
-	0,   // [0:124] is the sub-list for field type_name
+	114, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	115, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	82,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	79,  // 27: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
+	76,  // 28: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	77,  // 29: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	63,  // 30: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
+	66,  // 31: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	68,  // 32: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	8,   // 33: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
+	96,  // 34: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	97,  // 35: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	85,  // 36: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	20,  // 37: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
+	103, // 38: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	83,  // 39: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	116, // 40: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	109, // 41: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	117, // 42: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	105, // 43: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	106, // 44: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	118, // 45: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	119, // 46: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	107, // 47: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	19,  // 48: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	16,  // 49: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	120, // 50: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	121, // 51: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	122, // 52: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	32,  // 53: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	33,  // 54: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	123, // 55: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	25,  // 56: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	124, // 57: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	30,  // 58: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	28,  // 59: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	125, // 60: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	126, // 61: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	127, // 62: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	128, // 63: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	129, // 64: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	130, // 65: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	11,  // 66: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	18,  // 67: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	131, // 68: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	132, // 69: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	133, // 70: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	134, // 71: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	84,  // 72: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	81,  // 73: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	135, // 74: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	136, // 75: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	64,  // 76: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	67,  // 77: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	69,  // 78: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	9,   // 79: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	137, // 80: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	138, // 81: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	98,  // 82: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	139, // 83: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	86,  // 84: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	104, // 85: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	140, // 86: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	122, // 87: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	122, // 88: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	122, // 89: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	141, // 90: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	42,  // 91: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	42,  // 92: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	142, // 93: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	122, // 94: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	49,  // 95: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	143, // 96: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	144, // 97: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	145, // 98: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	65,  // 99: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	146, // 100: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	146, // 101: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	119, // 102: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	147, // 103: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	147, // 104: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	148, // 105: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	149, // 106: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	75,  // 107: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	148, // 108: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	150, // 109: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	79,  // 110: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	148, // 111: flow.v1.Pin.code:type_name -> flow.v1.Code
+	151, // 112: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	89,  // 113: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	89,  // 114: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	144, // 115: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	152, // 116: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	153, // 117: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	93,  // 118: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	152, // 119: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	92,  // 120: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	152, // 121: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	152, // 122: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	152, // 123: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	154, // 124: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	155, // 125: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 126: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	127, // [127:127] is the sub-list for method output_type
+	127, // [127:127] is the sub-list for method input_type
+	127, // [127:127] is the sub-list for extension type_name
+	127, // [127:127] is the sub-list for extension extendee
+	0,   // [0:127] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -8540,6 +8786,7 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Items)(nil),
 		(*QueryRequest_Journal)(nil),
 		(*QueryRequest_Pins)(nil),
+		(*QueryRequest_Code)(nil),
 		(*QueryRequest_Map)(nil),
 		(*QueryRequest_Notifications)(nil),
 		(*QueryRequest_Metrics)(nil),
@@ -8557,7 +8804,7 @@ func file_messages_peer_proto_init() {
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[55].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[78].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[92].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[95].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -8569,7 +8816,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   105,
+			NumMessages:   108,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

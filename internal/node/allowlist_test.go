@@ -39,14 +39,14 @@ var (
 		Backfill ChangeSchedule FireSchedules TransferSchedules
 		Answer ApplyChanges Arrive BeginStep Bind Cancel ConfigureKey ConfigureProcessor ConfigureQueue
 		ConfigureSocket Create Delete Deliver Delivered DropDead EditDead EndSession EndedStep Enqueue EnqueueBatch
-		BlockParent ClockGap DecideCanary Rollback EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode
+		BlockParent ClockGap DecideCanary Rollback EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode StoreCode PruneCode
 		FanOut FireSchedule Found MoveSink NodeDown NodeRemove NodeUp Orphan PlaceGroup PlaceSockets Publish PutChunk
 		RaiseFeatureLevel RecordEdit RedriveDead RemoveClass RemoveProcessor RemoveQueue RemoveSink RemoveSocket
 		ForwardIngested Ingest RemoveSource SetDiskHold
 		RerunCall ReviewManifest SendCall SetFeatureLevel SetState SetTargets StartWorkflow Steer Throttle Tick Update`)
 
 	allowedQueries = strings.Fields("chunks journal map pins")
-	deniedQueries  = strings.Fields(`call canary list stats gates schedules named_schedules dead explain logs redrive find sinks sources pressure waiting standings workflow
+	deniedQueries  = strings.Fields(`call canary code list stats gates schedules named_schedules dead explain logs redrive find sinks sources pressure waiting standings workflow
 		calls key resolve mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins notifications`)
 )
 

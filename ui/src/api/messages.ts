@@ -17,6 +17,7 @@ export interface Methods {
   "Tasks/Resolve": { request: ResolveRequest; response: ResolveResponse };
   "Tasks/CancelCall": { request: CancelCallRequest; response: CallInfo };
   "Tasks/CancelCalls": { request: CancelCallsRequest; response: CancelCallsResponse };
+  "Tasks/RetryCalls": { request: RetryCallsRequest; response: RetryCallsResponse };
   "Tasks/ListDead": { request: ListDeadRequest; response: ListDeadResponse };
   "Tasks/SummarizeDead": { request: SummarizeDeadRequest; response: DeadSummary };
   "Tasks/GetDead": { request: GetDeadRequest; response: DeadInfo };
@@ -96,6 +97,7 @@ export interface Methods {
   "Actors/Delete": { request: DeleteActorRequest; response: ActorInfo };
   "Journals/Get": { request: GetJournalRequest; response: Journal };
   "Journals/Upgrade": { request: UpgradeRequest; response: Journal };
+  "Journals/Rewind": { request: RewindRequest; response: RewindResponse };
   "Recordings/Get": { request: GetRecordingRequest; response: Recording };
   "Recordings/GetProcessor": { request: GetRecordedProcessorRequest; response: RecordedProcessor };
   "Generators/Items": { request: ItemsRequest; response: ItemsResponse };
@@ -527,6 +529,21 @@ export interface CancelledCall {
   error?: ErrorInfo;
 }
 
+export interface RetryCallsRequest {
+  ids?: string[];
+  owner?: string;
+}
+
+export interface RetryCallsResponse {
+  calls?: RetriedCall[];
+}
+
+export interface RetriedCall {
+  id?: string;
+  retried?: boolean;
+  error?: ErrorInfo;
+}
+
 export interface ListDeadRequest {
   socket?: string;
   type?: string;
@@ -863,6 +880,7 @@ export interface Processor {
   secretFiles?: string[];
   forceMin?: boolean;
   build?: string;
+  commitLevel?: number;
   app?: string;
   appOptions?: string[];
   appPrefix?: string;
@@ -882,6 +900,7 @@ export interface Processor {
   lockedBy?: string;
   previousCommit?: string;
   rolledBack?: boolean;
+  external?: boolean;
 }
 
 export interface Code {
@@ -894,6 +913,7 @@ export interface Code {
   restarted?: string;
   overrides?: Override[];
   build?: string;
+  commitLevel?: number;
   app?: string;
   appOptions?: string[];
 }
@@ -957,6 +977,7 @@ export interface Socket {
   kind?: FunctionKind;
   keepBytes?: string;
   runAhead?: boolean;
+  callsPaused?: boolean;
 }
 
 export interface Plug {
@@ -1036,6 +1057,18 @@ export interface Node {
   joinToken?: string;
   zone?: string;
   resources?: Record<string, number>;
+  external?: ExternalCode;
+}
+
+export interface ExternalCode {
+  processor?: string;
+  version?: string;
+  app?: string;
+  module?: string;
+  appOptions?: string[];
+  pinnedOnly?: boolean;
+  revision?: string;
+  refusal?: string;
 }
 
 export interface Agent {
@@ -1235,6 +1268,7 @@ export interface JoinToken {
   sealed?: string;
   fingerprint?: string;
   maxNodes?: number;
+  processor?: string;
 }
 
 export interface Quota {
@@ -1258,6 +1292,7 @@ export interface ObjectResponse {
   canary?: CanaryCounts;
   transferredSchedules?: string;
   stoppedSchedules?: string;
+  versions?: VersionStatus[];
 }
 
 export interface Gate {
@@ -1329,6 +1364,18 @@ export interface CanaryFunction {
   since?: string;
   oldLongest?: string;
   hanging?: string;
+}
+
+export interface VersionStatus {
+  version?: string;
+  state?: string;
+  reason?: string;
+  nodes?: string[];
+  ready?: number;
+  pinned?: string;
+  stalled?: string;
+  arrived?: string;
+  warning?: string;
 }
 
 export interface UpdateRequest {
@@ -1577,6 +1624,7 @@ export interface NetworkInfo {
   cpusUsed?: number;
   seenBy?: string;
   unreachable?: string[];
+  stalledDisks?: string[];
   age?: string;
   featureLevel?: number;
   paused?: boolean;
@@ -1584,6 +1632,8 @@ export interface NetworkInfo {
   levelDue?: string;
   pendingPartitions?: number;
   backup?: BackupStatus;
+  outdatedVersions?: string[];
+  buildProblems?: BuildProblem[];
 }
 
 export interface GroupInfo {
@@ -1599,7 +1649,9 @@ export interface GroupInfo {
   problem?: string;
   featureLevel?: number;
   lagging?: string[];
+  diskHold?: boolean;
   logAhead?: string;
+  jumpedAt?: string;
 }
 
 export interface BackupStatus {
@@ -1613,6 +1665,15 @@ export interface BackupStatus {
   gapUntil?: string;
   supersededBy?: string;
   since?: string;
+  checkedAt?: string;
+  lostBlobs?: string;
+}
+
+export interface BuildProblem {
+  processor?: string;
+  node?: string;
+  failed?: boolean;
+  message?: string;
 }
 
 export interface ListSlotsRequest {
@@ -1820,6 +1881,7 @@ export interface BlobUsage {
   bytes?: string;
   holders?: BlobShare[];
   sockets?: BlobShare[];
+  backlogs?: BlobShare[];
   degraded?: string;
   unavailable?: string;
   store?: string;
@@ -2120,6 +2182,7 @@ export interface EvaluateResponse {
   line?: number;
   column?: number;
   variables?: Record<string, string>;
+  warnings?: string[];
 }
 
 export interface ConvertRequest {
@@ -2299,6 +2362,8 @@ export interface Journal {
   rerunOf?: string;
   again?: string;
   unread?: TurnInput[];
+  rewinds?: number;
+  lastRewind?: RewindPlan;
 }
 
 export interface Turn {
@@ -2363,10 +2428,32 @@ export interface Request {
 
 export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL" | "REQUEST_STEP" | "REQUEST_ANSWER" | "REQUEST_ASK" | "REQUEST_ANSWER_SOCKET";
 
+export interface RewindPlan {
+  skipped?: boolean;
+  turn?: number;
+  children?: number;
+  openChildren?: number;
+}
+
 export interface UpgradeRequest {
   id?: string;
   owner?: string;
   timeout?: string;
+}
+
+export interface RewindRequest {
+  id?: string;
+  owner?: string;
+  timeout?: string;
+  from?: string;
+  skipCurrent?: boolean;
+  dryRun?: boolean;
+  key?: string;
+}
+
+export interface RewindResponse {
+  plan?: RewindPlan;
+  journal?: Journal;
 }
 
 export interface GetRecordingRequest {
@@ -2480,6 +2567,8 @@ export interface HealthReport {
   sockets?: SocketHealth[];
   failing?: number;
   backlog?: number;
+  warnings?: SocketWarning[];
+  totalWarnings?: number;
 }
 
 export interface SocketHealth {
@@ -2491,6 +2580,12 @@ export interface SocketHealth {
   queued?: string;
   running?: string;
   oldestWait?: string;
+}
+
+export interface SocketWarning {
+  socket?: string;
+  kind?: string;
+  reason?: string;
 }
 
 export interface GetDemandRequest {
@@ -2512,6 +2607,7 @@ export interface ProcessorDemand {
   quota?: string;
   silent?: boolean;
   target?: number;
+  demand?: Record<string, number>;
 }
 
 export interface SchedulerDemand {
