@@ -34,6 +34,30 @@ type stateWrite struct {
 
 type actorName struct{ class, id string }
 
+// readerWaits has the total time that the readers of each state have waited. Once that exceeds the
+// constructor's duration, it pays to load the actor in another worker.
+type readerWaits map[stateVersion]time.Duration
+
+type stateVersion struct {
+	actor actorName
+	tag   string
+}
+
+func versionOf(l *lease) stateVersion { return stateVersion{actorOf(l.start), l.start.StateTag} }
+
+// noteReaderWait adds the time that the next lease has waited for a call that has just ended.
+func (s *slot) noteReaderWait(ended *Done) {
+	if len(s.queue) == 0 || !s.queue[0].isHomeReader() || ended.Changes.GetLoadTime() > 0 {
+		return
+	}
+	if s.waits == nil || len(s.waits) >= maxWrites {
+		s.waits = readerWaits{}
+	}
+	if waited := min(time.Since(s.queue[0].arrived), time.Since(s.since)); waited > messages.SlowLoad {
+		s.waits[versionOf(s.queue[0])] += waited
+	}
+}
+
 func actorOf(s *messages.Start) actorName {
 	return actorName{s.Function[:strings.LastIndexByte(s.Function, '.')+1], s.ActorId}
 }
@@ -53,10 +77,12 @@ func sameActor(a, b *messages.Start) bool { return actorOf(a) == actorOf(b) }
 // that starts from the same state.
 func (s *slot) arriveHome(at int) {
 	l := s.queue[at]
-	l.leaves = time.Now().Add(time.Duration(l.start.HomeWait) * time.Millisecond)
+	l.arrived = time.Now()
+	l.leaves = l.arrived.Add(time.Duration(l.start.HomeWait) * time.Millisecond)
 	if !l.isHomeReader() {
 		return
 	}
+	l.leaves = l.leaves.Add(-s.waits[versionOf(l)])
 	l.outdated = s.hasReplacedState(l)
 	waiting := s.queue[s.fed : at+1]
 	if i := slices.IndexFunc(waiting, func(w *lease) bool { return w.writesTo(l) && w.start.After == "" && !w.fetching }); i >= 0 {
@@ -127,6 +153,7 @@ func (s *slot) tendHome(c actor.Context) {
 		case i < int(s.granted): // any call could wait here
 			continue
 		default:
+			delete(s.waits, versionOf(l))
 			s.release(c, l, "the worker that has loaded the actor is busy")
 		}
 		s.queue = slices.Delete(s.queue, i, i+1)

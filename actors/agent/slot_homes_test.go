@@ -9,17 +9,17 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// classWorld serves one class on the real state machine. A method's name is its duration, and "1ms" only reads.
+// classWorld serves one class on the real state machine. A method's name is its duration, and "1ms" and "50ms" only read.
 type classWorld struct {
 	*world
 	calls int
 }
 
 func inClassWorld(t *testing.T, slots int32, loadTime int64, test func(*testing.T, *classWorld)) {
-	real := newRealPartition(&messages.SetFeatureLevel{Level: messages.LevelHomes}, &messages.ConfigureProcessor{Processor: "p", Name: "p", Commit: "c1", Status: "running"})
-	for _, name := range []string{"1ms", "100us", "100ms", "10s"} {
+	real := newRealPartition(&messages.SetFeatureLevel{Level: messages.LevelReaderSlots}, &messages.ConfigureProcessor{Processor: "p", Name: "p", Commit: "c1", Status: "running"})
+	for _, name := range []string{"1ms", "50ms", "100us", "100ms", "10s"} {
 		k := socketFor(name)
-		if k.Function, k.Kind = "Model."+name, messages.FunctionKind_FUNCTION_METHOD; name == "1ms" {
+		if k.Function, k.Kind = "Model."+name, messages.FunctionKind_FUNCTION_METHOD; name == "1ms" || name == "50ms" {
 			k.Kind = messages.FunctionKind_FUNCTION_READONLY_METHOD
 		}
 		k.RunAhead = true
@@ -28,6 +28,9 @@ func inClassWorld(t *testing.T, slots int32, loadTime int64, test func(*testing.
 	inWorldOf(t, real, 1, 2, func(t *testing.T, w *world) {
 		w.workers[lead1].finish = func(work Work, d *Done) {
 			d.Result, d.Changes = fmt.Appendf(nil, "%q", work.StateTag), &messages.Changes{LoadTime: loadTime}
+			if work.Function == "Model.50ms" { // it finds the instance loaded
+				d.Changes.LoadTime = 0
+			}
 			if work.After != "" {
 				d.Changes.Base = &work.After // every method writes
 			}
@@ -77,6 +80,20 @@ func TestReaderWaitsAtHomeForAsLongAsTheConstructorTakes(t *testing.T) {
 		read, write = beside("10s")
 		if waited := (read.Finished - read.Received) / 1000; read.Affinity == write.Affinity || string(read.Result) != tag || waited < 300 || waited > 350 {
 			t.Errorf("behind a long write on slot %d, the reader saw %s on slot %d after %d ms", write.Affinity, read.Result, read.Affinity, waited)
+		}
+	})
+}
+
+func TestParallelReadersGetASecondWorkerOnceTheirWaitsAddUp(t *testing.T) {
+	inClassWorld(t, 2, 300, func(t *testing.T, w *classWorld) {
+		w.send(t, "100ms", "ada")()
+		for round := range 12 {
+			first := w.send(t, "50ms", "ada")
+			time.Sleep(5 * time.Millisecond)
+			second := w.send(t, "50ms", "ada")()
+			if shared := first().Affinity == second.Affinity; round < 5 && !shared || round > 8 && (shared || second.Attempt != 1) {
+				t.Errorf("round %d: the readers shared a slot: %v; the second had %d attempts", round, shared, second.Attempt)
+			}
 		}
 	})
 }

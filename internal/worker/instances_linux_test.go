@@ -31,8 +31,8 @@ class Board:
     def deep(self):
         for _ in range(250):
             self.rows = [self.rows]
-    def hold(self):
-        self._model, self._cycle = b"x" * (16 << 20), self
+    def hold(self, size):
+        self._model, self._cycle = b"x" * (size << 20), self
         return int(open("/proc/self/statm").read().split()[1]) >> 8
     def announce(self):
         self.rows[0]["n"] += 1
@@ -63,7 +63,7 @@ exports.Board = class Board {
   indexed() { (this._index ??= new Map([["first", this.rows[0]]])).get("first").n++ }
   early() { this._early.push(1) }
   deep() { for (let i = 0; i < 250; i++) this.rows = [this.rows] }
-  hold() { this._model = Buffer.alloc(16 << 20, 1); return process.memoryUsage.rss() >> 20 }
+  hold(size) { this._model = Buffer.alloc(size << 20, 1); return process.memoryUsage.rss() >> 20 }
   announce() { elasticcode.thisCall().notify(++this.rows[0].n) }
   fail() { this.announce(); throw new Error("no") }
   delete() { elasticcode.thisCall().deleteState() }
@@ -105,12 +105,12 @@ func (s *actorSubject) invoke(method string, changes ...func(*Work)) *Done {
 	return d
 }
 
-func TestWriteThroughAnAliasIsStoredOrRefused(t *testing.T) {
+func TestWriteThroughAnAliasIsStoredOrReported(t *testing.T) {
 	withActors(t, func(t *testing.T, s *actorSubject) {
 		for range 3 {
 			s.invoke("Board.indexed")
 		}
-		if d := s.invoke("Board.early"); d.Outcome != messages.Outcome_BAD_RESULT || !strings.Contains(d.Failure.Message, "._early") {
+		if d := s.invoke("Board.early"); d.Outcome != messages.Outcome_OK || !strings.Contains(string(d.Log), "._early") {
 			t.Errorf("a write through the constructor's alias: %s", nodeSummary(d))
 		}
 		if string(s.state) != `{"rows":[{"n":3}]}` {
@@ -156,15 +156,21 @@ func TestSlowConstructorIsReportedOnce(t *testing.T) {
 }
 
 func TestIdleInstancesFitTheMemoryLimit(t *testing.T) {
-	withActors(t, func(t *testing.T, s *actorSubject) {
-		const limit = 256 // MiB
-		for i := range 24 {
-			d := s.invoke("Board.hold", func(w *Work) { w.ActorID, w.Memory = fmt.Sprint(i), limit<<20 })
-			if used, err := strconv.Atoi(string(d.Result)); err != nil || used > limit {
-				t.Fatalf("actor %d: %s", i, nodeSummary(d))
+	const limit = 256 // MiB
+	// The allocator keeps the memory of the smaller instances. The larger ones need over a quarter of the limit.
+	for size, actors := range map[int]int{20: 80, 84: 5} {
+		withActors(t, func(t *testing.T, s *actorSubject) {
+			for i := range actors {
+				d := s.invoke("Board.hold", func(w *Work) {
+					w.ActorID, w.Memory = fmt.Sprint(i), limit<<20
+					w.Arguments.Positional = append(w.Arguments.Positional, fmt.Append(nil, size))
+				})
+				if used, err := strconv.Atoi(string(d.Result)); err != nil || used > limit {
+					t.Fatalf("actor %d of %d MiB: %s", i, size, nodeSummary(d))
+				}
 			}
-		}
-	})
+		})
+	}
 }
 
 func TestChainContinuesFromTheLastSuccessfulMethod(t *testing.T) {

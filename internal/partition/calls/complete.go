@@ -131,6 +131,7 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	}
 	rec.After = ""
 	recordLoadTime(ctx, rec, c.Changes.GetLoadTime())
+	recordReader(ctx, rec, c)
 	countDuration(ctx, k, rec)
 	keepProgress(ctx, rec, c.Progress)
 	if rec.Kind.Durable() {

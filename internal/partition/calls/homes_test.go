@@ -49,6 +49,31 @@ func TestReaderLeavesTheHomeWithoutMovingIt(t *testing.T) {
 	}
 }
 
+func TestReadersUseEverySlotThatHasLoadedTheirState(t *testing.T) {
+	for level, want := range map[uint32]string{messages.LevelReaderSlots - 1: "s", messages.LevelReaderSlots: "other"} {
+		w, write := busyHome(t, level, 300)
+		w.Grant("n/1", "other", 8)
+		read := func(name, slot string) *messages.Start {
+			t.Helper()
+			s := w.One(w.Invoke("count", "ada", name), "ada")
+			if s.Slot != slot {
+				t.Errorf("level %d: the reader %q went to %s, want %s", level, name, s.Slot, slot)
+			}
+			return s
+		}
+		w.Commit(w.One(Starts(w.Answer(read("first", "s"), messages.Outcome_RELEASED)), "ada"), &messages.Changes{LoadTime: 300})
+		for _, s := range []*messages.Start{read("1", want), read("2", want), read("3", want), read("4", want), read("5", want), read("6", want), write} {
+			w.Commit(s, &messages.Changes{})
+		}
+		for _, s := range []*messages.Start{read("alone", "s"), read("parallel", want)} {
+			w.Commit(s, &messages.Changes{})
+		}
+		w.Commit(w.One(w.Invoke("add", "ada", "change"), "ada"), &messages.Changes{State: []byte(`{"n":1}`)})
+		read("new state", "s")
+		read("new state, parallel", "s")
+	}
+}
+
 func TestActorWithoutStateHasAHome(t *testing.T) {
 	w, _ := busyHome(t, messages.LevelHomes, 300)
 	w.Grant("n/1", "s", 8)

@@ -4,7 +4,10 @@
 const { marked } = require('elasticcode/lib/arrays.cjs');
 const { Directory, File } = require('elasticcode/lib/files.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
-const { Aliases } = require('./aliases.cjs');
+const { Detached } = require('./detached.cjs');
+const { classOf, warn } = require('./inspection.cjs');
+const { Merger, define, isEqual, isPlain } = require('./merger.cjs');
+const { isObject, moduleObjects, privateObjects, reachable } = require('./owners.cjs');
 const { Originals, draft, hasStoredBlobs, send } = require('./stored.cjs');
 const { Writes, declareMaps } = require('./writes.cjs');
 
@@ -17,10 +20,16 @@ function checkPlain(value, path, levels = MAX_DEPTH) {
   const prototype = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== Array.prototype && prototype !== null)
     throw new BadResult(`${path} is of type ${value.constructor?.name}, which JSON cannot restore when the actor's state is loaded; use plain objects, arrays, strings and numbers, or start the property's name with _ or # so that it is not stored`);
-  for (const name of Object.keys(value)) if (typeof value[name] === 'object' && value[name] !== null) checkPlain(value[name], `${path}.${name}`, levels - 1);
+  const names = Object.keys(value);
+  if (Array.isArray(value) && names.length && names[names.length - 1] !== String(value.length - 1) && !/^\d+$/.test(names[names.length - 1]))
+    warn(`the named properties of an array in ${/^this\.[^.[]*/.exec(path)} are not stored; use an object instead`);
+  for (const name of names) if (typeof value[name] === 'object' && value[name] !== null) checkPlain(value[name], `${path}.${name}`, levels - 1);
 }
 
-/** An instance of an actor. Its private properties last from call to call, and the public ones are reloaded. */
+/** Keeps each array of an idle instance for as long as another view uses its memory. @type {WeakMap<object, object>} */
+const views = new WeakMap();
+
+/** An instance of an actor. Its objects last from call to call, and its public properties always equal the stored state. */
 class Activation {
   /** @param {import('./runner.cjs').AnyRunner} runner @param {InstanceType<typeof import('./transaction.cjs').Transaction>} transaction */
   constructor(runner, transaction) {
@@ -45,10 +54,39 @@ class Activation {
     this.hasInitial = false;
     this.tag = '';
     this.hasBlobs = false;
-    this.aliases = new Aliases(this.instance, this.values(), (value) => {
-      const part = draft(runner, value, 'state');
-      return hasStoredBlobs(part) ? '' : part.text;
-    });
+    this.actor = transaction.actor;
+    this.known = classOf(this.actor);
+    /** The running method, or else the last one, and whether it gets the costly checks. */
+    this.method = '';
+    this.isDue = false;
+    /** The properties that the last method left, if one has run. @type {Record<string, any> | undefined} */
+    this.left = undefined;
+    /** Each property's JSON when the method deleted the state. @type {Record<string, string>} */
+    this.atDeletion = {};
+    /** The module's objects that a private property also refers to. @type {WeakSet<object> | undefined} */
+    this.owned = undefined;
+    this.detached = new Detached(this.actor.name, Number(runner.hello.variables?.FLOW_EDITION) >= 3, (value) => this.json(value));
+    const objects = this.preset.filter((name) => isObject(this.instance[name]));
+    if (objects.length && this.hasReferences()) for (const name of objects) this.detached.addLink(this.instance, name, !this.defaults && hasStoredBlobs(draft(runner, this.instance[name], 'state')));
+  }
+
+  /** Returns a value's JSON for a comparison, or "" if it has none. @param {unknown} value */
+  json(value) {
+    try {
+      return draft(this.runner, value, 'state').text;
+    } catch {
+      return '';
+    }
+  }
+
+  /** Reports whether the instance has anything that could refer into its state. */
+  hasReferences() {
+    if (this.known.hasHidden) return true;
+    for (const name of Reflect.ownKeys(this.instance)) {
+      const { value, enumerable } = Object.getOwnPropertyDescriptor(this.instance, name) ?? {};
+      if (typeof value === 'function' || (isObject(value) && (typeof name !== 'string' || name[0] === '_' || !enumerable))) return true;
+    }
+    return false;
   }
 
   /** Returns the names of the properties that are stored. */
@@ -64,8 +102,7 @@ class Activation {
     return state;
   }
 
-  encode(loaded = false) {
-    const state = this.values();
+  encode(loaded = false, state = this.values()) {
     const encoded = draft(this.runner, state, 'state', this.originals, loaded); // first, since it rejects cycles
     checkPlain(state, 'this', loaded ? Infinity : MAX_DEPTH);
     return encoded;
@@ -77,6 +114,7 @@ class Activation {
    */
   begin(transaction, context, tag) {
     this.writes = transaction.writes = new Writes(this.runner, this.instance, this.maps, context, tag);
+    transaction.activation = this;
   }
 
   /** Reports whether an instance that has been used can load a state. @param {Record<string, unknown>} [stored] */
@@ -85,17 +123,92 @@ class Activation {
   }
 
   /**
-   * Replaces the public properties with the stored state, and with the constructor's values for the rest.
+   * Sets the public properties to the stored state, and to the constructor's values for the rest.
    * @param {Record<string, unknown> | undefined} stored @param {InstanceType<typeof Originals>} originals
    */
-  load(stored = {}, originals) {
+  load(stored = {}, originals, method = '') {
     const { instance } = this;
     this.originals = originals;
     this.hasInitial = !this.preset.every((name) => Object.hasOwn(stored, name));
     const state = this.hasInitial ? { ...(this.defaults ? decode(this.defaults) : this.values()), ...stored } : stored;
+    const isKnown = this.left && !this.hasBlobs && this.checkIdle(state);
+    if (this.left) this.keep(this.left, state);
     for (const name of this.names()) if (!Object.hasOwn(state, name)) delete instance[name];
-    for (const [name, value] of Object.entries(state)) if (name[0] !== '_') Object.defineProperty(instance, name, { value: this.aliases.kept.get(name) ?? value, writable: true, enumerable: true, configurable: true });
-    this.state = this.encode(true).text;
+    for (const [name, value] of Object.entries(state)) if (name[0] !== '_') define(instance, name, value);
+    if (!isKnown) this.state = this.encode(true).text;
+    this.method = method;
+    this.isDue = this.known.isDue(method) || Boolean(this.runner.hello.checked);
+  }
+
+  /** Reports whether the properties equal a decoded state. It warns if a callback has changed them since the last method. @param {Record<string, unknown>} state */
+  checkIdle(state) {
+    const values = this.values();
+    if (isEqual(values, state)) return true;
+    const text = this.isDue ? this.json(values) : '';
+    if (!text || text === this.state) return false;
+    const [before, now] = [JSON.parse(this.state), JSON.parse(text)];
+    for (const name of Object.keys({ ...before, ...now }))
+      if (!isEqual(now[name], before[name])) warn(`a change to ${this.actor.name}.${name} is not stored, because it was made between methods; await the code that makes it`);
+    return false;
+  }
+
+  /** Puts the objects that the last method left into a decoded state. @param {Record<string, any>} left @param {Record<string, unknown>} state */
+  keep(left, state) {
+    const names = Object.keys(left).filter((name) => isObject(left[name]) && Object.hasOwn(state, name));
+    if (!names.length) return;
+    if (!this.hasReferences()) {
+      // Only the module can have these objects, and an actor must not change them for all actors.
+      this.detached.forget(new Set(names));
+      if (this.isDue) for (const name of names) this.detached.addReplaced(name, left[name]);
+      return;
+    }
+    const { known } = this;
+    /** @type {Map<object, string> | undefined} */
+    let owners;
+    const isShared = (/** @type {object} */ value) => {
+      if (!known.moduleObjects.has(value) || this.owned?.has(value)) return false;
+      if ((owners ??= privateObjects(this.instance)).has(value)) (this.owned ??= new WeakSet()).add(value);
+      return !owners.has(value);
+    };
+    if ((this.isDue || known.sharing.has(this.method)) && ![...reachable(left)].some(isShared)) known.moduleObjects = moduleObjects(this.actor);
+    const merger = new Merger(isShared);
+    for (const name of names) {
+      state[name] = merger.merge(left[name] instanceof WeakRef ? left[name].deref() : left[name], state[name]);
+      if (merger.hasRepeats) this.warnAboutRepeat(name);
+      merger.hasRepeats = false;
+      if (merger.replaced.some(isShared)) known.sharing.add(this.method);
+      if (merger.replaced.length) this.detached.addReplaced(name, merger.replaced.splice(0));
+    }
+  }
+
+  /** @param {string} name */
+  warnAboutRepeat(name) {
+    warn(`${this.actor.name}.${name} contains an object that occurs twice in the state, and the next method gets separate copies; store a key or a copy instead`);
+  }
+
+  /** Warns about what would differ in a new instance. @param {Record<string, unknown>} values */
+  inspect(values) {
+    this.known.warnings.forEach(warn);
+    const seen = new Set();
+    for (const [name, root] of Object.entries(values)) {
+      const todo = [root];
+      for (const value of todo) {
+        if (!isObject(value) || !isPlain(value)) continue;
+        if (seen.size < seen.add(value).size) for (const inner of Object.values(value)) todo.push(inner);
+        else if (!Object.isFrozen(value)) this.warnAboutRepeat(name);
+      }
+    }
+  }
+
+  noteDeletion() {
+    this.atDeletion = Object.fromEntries(this.names().map((name) => [name, this.json(this.instance[name])]));
+  }
+
+  /** Warns about the properties that a method has changed after deleteState(), unless it has only cleared them. */
+  checkDeletion() {
+    for (const name of this.names())
+      if (this.instance[name] && ![this.atDeletion[name], '[]', '{}'].includes(this.json(this.instance[name])))
+        warn(`a change to ${this.actor.name}.${name} is not stored, because deleteState() takes effect when the method returns; submit another call that makes the change`);
   }
 
   /**
@@ -104,13 +217,29 @@ class Activation {
    */
   changed(initial) {
     const required = this.writes?.finish(checkPlain);
+    if (this.maps.length && this.hasReferences()) this.writes?.detach(this.detached);
     this.writes = undefined;
-    const state = this.encode();
+    this.left = this.values();
+    const state = this.encode(false, this.left);
     this.hasBlobs = hasStoredBlobs(state);
-    this.aliases.update(this.values(), this.hasBlobs);
+    this.detached.check(this.instance, state.text !== this.state);
+    if (this.isDue) this.inspect(this.left);
     const text = state.text === this.state && !required && !(initial && this.hasInitial) ? '' : send(this.runner, state);
-    if (this.hasBlobs) for (const name of this.names()) delete this.instance[name]; // an idle instance must not use their memory
+    this.state = state.text;
+    if (this.hasBlobs) this.release(this.left);
     return text;
+  }
+
+  /** Frees the blobs that an idle instance does not use. @param {Record<string, any>} left */
+  release(left) {
+    const hasReferences = this.hasReferences();
+    for (const name of this.names()) {
+      delete this.instance[name];
+      if (!hasReferences) delete left[name];
+      if (!ArrayBuffer.isView(left[name])) continue;
+      views.set(left[name].buffer, left[name]);
+      left[name] = new WeakRef(left[name]);
+    }
   }
 }
 

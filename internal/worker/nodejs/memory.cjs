@@ -38,15 +38,28 @@ class Evictor {
   ownDue = 0;
   machineDue = 0;
   floor = 0; // resident bytes up to which evicting is known not to help
+  capacity = 0; // the instances that fit in memory which the allocator has kept, or 0 if it keeps none
+  used = 0; // resident bytes after the last check
+  growth = 0; // their increase before that check
+  isLoading = false;
 
   /** @param {{size: number, dropOldest(count: number): void}} cache */
   constructor(cache) {
     this.cache = cache;
   }
 
+  /** Is called before a constructor. The new instance probably needs as much memory as the last one. @param {number} limit */
+  makeRoom(limit) {
+    if (limit === Infinity) return;
+    this.isLoading = true;
+    this.used ||= process.memoryUsage.rss();
+    if (this.used + this.growth > limit) this.shrink(limit - 1.125 * this.growth, 0);
+  }
+
   /** The newest instance always stays. @param {number} limit in bytes, or Infinity */
   check(limit) {
-    if (this.cache.size < 2) return;
+    if (this.cache.size < 2 && !this.isLoading) return;
+    this.isLoading = false;
     const now = performance.now();
     if (limit < Infinity && now >= this.ownDue) {
       this.ownDue = now + OWN_INTERVAL;
@@ -61,17 +74,30 @@ class Evictor {
 
   /** @param {number} limit */
   fit(limit) {
-    const target = 0.75 * limit;
-    let used = process.memoryUsage.rss();
-    if (target < used && used <= this.floor) return;
-    while (used > target && this.cache.size > 1) {
+    const [target, used, count] = [0.75 * limit, process.memoryUsage.rss(), this.cache.size];
+    [this.used, this.growth] = [used, used - (this.used || used)];
+    if (used > Math.max(target, this.floor)) {
+      this.shrink(target, 1);
+      // What remains belongs to the module or the allocator, so collecting after every call would not free it.
+      // New instances reuse the allocator's part unnoticed, so their number must stay below the one that filled it.
+      this.floor = this.used + Math.abs(limit - this.used) / 4;
+      if (count > 2) this.capacity = Math.floor(0.75 * count);
+    }
+    if (this.used <= target) this.floor = this.capacity = 0;
+    else if (this.capacity && this.cache.size > this.capacity) {
+      this.cache.dropOldest(this.cache.size - Math.max(Math.floor(0.75 * this.capacity), 1));
+      collect();
+    }
+  }
+
+  /** @param {number} target @param {number} keep */
+  shrink(target, keep) {
+    while (this.used > target && this.cache.size > keep) {
       this.cache.dropOldest(Math.max(this.cache.size >> 2, 1));
       collect();
-      used = process.memoryUsage.rss();
+      this.used = process.memoryUsage.rss();
     }
-    // What remains belongs to the module or the allocator. Collecting after every call would not free it.
-    this.floor = used > target ? used + Math.abs(limit - used) / 4 : 0;
   }
 }
 
-module.exports = { Evictor };
+module.exports = { Evictor, collect };

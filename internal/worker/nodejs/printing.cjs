@@ -47,6 +47,13 @@ class Log {
     this.kept = this.parts[0].length;
   }
 
+  /** Like take, for output that follows a log which was already taken. @param {Buffer} earlier */
+  takeAfter(earlier) {
+    this.parts.unshift(earlier);
+    this.size += earlier.length;
+    return this.take();
+  }
+
   /** Returns the call's log, and resets it for the next call. */
   take() {
     if (!this.size) return NONE;

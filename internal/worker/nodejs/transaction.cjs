@@ -5,6 +5,7 @@
 const { delay } = require('elasticcode/lib/duration.cjs');
 const { checkOptions } = require('elasticcode/lib/request.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
+const { warnLater } = require('./inspection.cjs');
 
 // These limits are those of package messages.
 const MAX_REQUESTS = 256; // of a turn or a plain method
@@ -46,6 +47,8 @@ class Transaction {
     this.reminders = new Map();
     /** Set once the actor is constructed. @type {InstanceType<typeof import('./writes.cjs').Writes> | undefined} */
     this.writes = undefined;
+    /** @type {{noteDeletion(): void, checkDeletion(): void} | undefined} */
+    this.activation = undefined;
     this.deleted = false;
     this.constructing = false;
     this.closed = false;
@@ -96,6 +99,7 @@ class Transaction {
   /** @param {string} name */
   openMap(name, setting = false) {
     if (setting && this.deleted) throw new BadResult(`the new entry of ${name} would be lost, because deleteState() takes effect when the method returns; submit another call that sets it`);
+    if (this.closed) warnLater(`${this.actor.name}.${name} was used after its method had returned, when changes are not stored; await the code that uses it`);
     return this.#checkedWrites().open(name);
   }
 
@@ -107,6 +111,7 @@ class Transaction {
 
   deleteState() {
     this.checkChange();
+    this.activation?.noteDeletion();
     this.deleted = true;
     this.reminders.clear();
   }
@@ -125,6 +130,7 @@ class Transaction {
 
   /** Returns the members of the changes frame that concern the actor. @param {string} state empty if unchanged */
   actorChanges(state) {
+    if (this.deleted) this.activation?.checkDeletion();
     const members = this.deleted ? ['"delete_state":true'] : state ? [`"state":${state}`] : [];
     if (this.writes && !this.deleted) members.push(...this.writes.members(state !== ''));
     if (this.reminders.size) members.push(`"reminders":${JSON.stringify([...this.reminders.values()])}`);

@@ -3,6 +3,7 @@
 
 const { StoredMap, names } = require('elasticcode/lib/stored_map.cjs');
 const { BadResult, decode, encode } = require('elasticcode/lib/values.cjs');
+const { warn } = require('./inspection.cjs');
 const { OpenMap, checkTotals } = require('./maps.cjs');
 const pipe = require('./pipe.cjs');
 
@@ -37,6 +38,8 @@ class Writes {
   size = 0;
   /** Settles after the last read. @type {Promise<unknown> | undefined} */
   reading;
+  /** The map of each read in flight. @type {string[]} */
+  pending = [];
 
   /** @param {import('./runner.cjs').AnyRunner} runner @param {any} instance @param {string[]} declared @param {Context} context @param {string} tag */
   constructor(runner, instance, declared, { kind, state = {}, maps = [] }, tag) {
@@ -61,12 +64,13 @@ class Writes {
   /** @param {string} name */
   open(name) {
     if (this.durable) throw new BadResult(`a @durable method cannot use the StoredMap ${name}; use it in a method that is not durable`);
-    return (this.maps[name] ??= new OpenMap(name, (query) => this.read(encode({ tag: this.tag, ...query }, 'a key', Infinity))));
+    return (this.maps[name] ??= new OpenMap(name, (query) => this.read(name, encode({ tag: this.tag, ...query }, 'a key', Infinity))));
   }
 
-  /** Sends a read after the earlier ones, and returns its page. @param {string} query */
-  read(query) {
+  /** Sends a read after the earlier ones, and returns its page. @param {string} name @param {string} query */
+  read(name, query) {
     const { runner } = this;
+    this.pending.push(name);
     const page = Promise.resolve(this.reading).then(async () => {
       if (runner.log.seq !== this.seq || !runner.interrupt) throw new Error('a StoredMap cannot be read after the method has ended; await each read');
       const { signal } = runner.aborts;
@@ -78,8 +82,28 @@ class Writes {
       if (received.error) throw new BadResult(received.error);
       return received;
     });
-    this.reading = page.catch(() => {}); // the caller gets the error
+    const done = () => this.pending.shift();
+    this.reading = page.then(done, done); // the caller gets the error
     return page;
+  }
+
+  /** Delays a method's result until its map operations have ended, so that it commits all its work or none. @param {any} result */
+  settle(result) {
+    if (typeof result?.then !== 'function' && !Object.values(this.maps).some((map) => map.wasRead)) return result;
+    return Promise.resolve(result).then(async (value) => {
+      if (Object.values(this.maps).some((map) => map.wasRead)) await new Promise(setImmediate); // by then, an unhandled rejection has failed the call
+      while (this.pending.length) {
+        warn(`a method returned while it was still reading ${this.instance.constructor.name}.${this.pending[0]}; await each get(), has() and range()`);
+        await this.reading;
+        await new Promise(setImmediate);
+      }
+      return value;
+    });
+  }
+
+  /** Watches the values that the instance may still use after finish(). @param {InstanceType<typeof import('./detached.cjs').Detached>} detached */
+  detach(detached) {
+    for (const name in this.maps) this.maps[name].detach(detached);
   }
 
   /** @param {unknown} value */

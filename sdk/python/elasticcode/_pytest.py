@@ -5,6 +5,7 @@ pytest loads its plugins on every run, so the rest of the package is imported on
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Generator, Iterator
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
@@ -34,6 +35,14 @@ def pytest_addoption(parser: Any) -> None:
 
 def pytest_configure(config: Any) -> None:
     config.addinivalue_line("markers", "flow_faults(*faults, runs=200): repeat the test with crashes and reordered calls, and optionally with 'error', 'timeout' and 'cancel'")
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Repeats the warnings about actors, because pytest hides the log of a test that passes."""
+    if issued := getattr(sys.modules.get("elasticcode._durable._warnings"), "issued", ()):
+        terminalreporter.section("Flow warnings", yellow=True)
+        for message in issued:
+            terminalreporter.line(message)
 
 
 def pytest_runtest_protocol(item: Any) -> Generator[None, Any, None]:

@@ -62,6 +62,32 @@ class StoredMap(Generic[K, V]):
         """Yields the keys in order. To read the values too, `range` needs far fewer requests."""
         return iter(self)  # without this method, dict() would take each key for a pair
 
+    def items(self) -> Iterator[tuple[K, V]]:
+        """Yields each key with its value, in order."""
+        return self.range()
+
+    def values(self) -> Iterator[V]:
+        """Yields the values in the order of their keys."""
+        return (value for _, value in self.range())
+
+    @overload
+    def pop(self, key: K) -> V: ...
+    @overload
+    def pop(self, key: K, default: D) -> V | D: ...
+    def pop(self, key: K, default: Any = ...) -> Any:
+        """Deletes a key and returns its value. If the map lacks the key, it returns `default` or raises `KeyError`."""
+        if default is not ... and key not in self:
+            return default
+        value = self[key]
+        del self[key]
+        return value
+
+    def setdefault(self, key: K, default: V) -> V:
+        """Returns the value of a key, after setting it to `default` if the map lacks the key."""
+        if key not in self:
+            self[key] = default
+        return self[key]
+
     def __getitem__(self, key: K) -> V:
         if (value := self.get(key, _ABSENT)) is _ABSENT:
             raise KeyError(key)

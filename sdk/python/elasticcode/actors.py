@@ -22,6 +22,8 @@ if TYPE_CHECKING:
 A = TypeVar("A")
 F = TypeVar("F", bound=Callable[..., Any])
 
+_BUILT_IN = (type(dict.pop), type(vars(dict)["fromkeys"]))  # the types of the methods that a class inherits from one written in C
+
 
 @overload
 def actor(cls: type[A], /) -> type[A]: ...
@@ -70,7 +72,7 @@ def full_name(cls: type) -> str:
 
 def methods_of(cls: type) -> list[str]:
     """Returns the names of a class's public methods, without properties, static methods and class methods."""
-    members = {name: value for base in reversed(cls.__mro__) for name, value in vars(base).items()}
+    members = {name: value for base in reversed(cls.__mro__) for name, value in vars(base).items() if not isinstance(value, _BUILT_IN)}
     return [name for name, value in members.items() if name[0] != "_" and callable(value) and not isinstance(value, (type, staticmethod))]
 
 

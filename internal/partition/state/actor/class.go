@@ -40,6 +40,8 @@ type Class struct {
 
 	LoadTime int64 // milliseconds that the constructor last took; 0 unless that exceeds messages.SlowLoad
 	HasMaps  bool  // an actor has written a stored map; otherwise no call needs to look for one
+
+	readers []byte // see AddReader
 }
 
 func nameKey(processor, class string) []byte {
@@ -71,6 +73,7 @@ func LoadClass(view kv.View, scope uint32) (*Class, bool) {
 		c.LoadTime = r.Int()
 	}
 	c.HasMaps = r.More() && r.Uint() == 1
+	c.readers = bytes.Clone(r.Rest)
 	return c, true
 }
 
@@ -95,8 +98,14 @@ func (c *Class) Save(tx kv.Tx) {
 	if c.LoadTime > 0 || c.HasMaps {
 		b = binary.AppendVarint(b, c.LoadTime)
 	}
+	hasReaders := c.LoadTime > 0 && len(c.readers) > 0
 	if c.HasMaps {
 		b = append(b, 1)
+	} else if hasReaders {
+		b = append(b, 0)
+	}
+	if hasReaders {
+		b = append(b, c.readers...)
 	}
 	tx.Set(scoped(classes, c.Scope), b)
 }

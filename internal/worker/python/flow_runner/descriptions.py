@@ -28,6 +28,10 @@ def describe(manifest: dict[str, list], entry: dict[str, Any], function: Callabl
 
 def describe_types(manifest: dict[str, list], entry: dict[str, Any], function: Callable, actor: type | None = None) -> None:
     """In edition 2, adds the input schema to a function's entry, and the warnings about its annotations to the manifest."""
+    if actor is not None:
+        from .bundled._durable._inspection import class_warnings  # slow to import
+
+        manifest["warnings"] += [warning for warning in class_warnings(actor) if warning not in manifest["warnings"]]
     if _edition.own() < 2:
         return
     from .bundled._values._declarations import declaration  # slow to import

@@ -35,34 +35,67 @@ def is_machine_short() -> bool:
     return 0 < number_in("/proc/meminfo", b"MemAvailable:") < 0.1 * number_in("/proc/meminfo", b"MemTotal:")
 
 
+def release() -> None:
+    """Frees the instances that are part of a cycle, and returns free memory to the system."""
+    gc.collect()
+    try:
+        import ctypes  # slow to import
+
+        ctypes.CDLL(None).malloc_trim(0)
+    except (ImportError, OSError, AttributeError):  # only glibc has the function
+        pass
+
+
 class Evictor:
     def __init__(self, cache: Cache):
         self.cache = cache
         self.own_due = self.machine_due = 0.0
         self.floor = 0  # resident bytes up to which evicting is known not to help
+        self.capacity = 0  # the instances that fit in memory which the allocator has kept, or 0 if it keeps none
+        self.used = self.growth = 0  # resident bytes after the last check, and their increase before it
+        self.is_loading = False
+
+    def make_room(self, limit: int) -> None:
+        """Is called before a constructor. The new instance probably needs as much memory as the last one."""
+        self.is_loading = True
+        if limit and self.used + self.growth > limit:
+            self.shrink(limit - self.growth * 9 // 8, 0)
+        elif limit and not self.used:
+            self.used = resident()
 
     def check(self, limit: int) -> None:
         """limit is in bytes, and is 0 if there is none. The newest instance always stays."""
         now = monotonic()
-        if len(self.cache.entries) < 2:
+        if len(self.cache.entries) < 2 and not (limit and self.is_loading):
             return
         if limit and now >= self.own_due:
+            self.is_loading = False
             self.own_due = now + OWN_INTERVAL
             self.fit(limit)
         if now >= self.machine_due:
             self.machine_due = now + MACHINE_INTERVAL
             if is_machine_short():
                 self.cache.drop_oldest(len(self.cache.entries) // 2)
-                gc.collect()
+                release()
 
     def fit(self, limit: int) -> None:
-        target, used = limit * 3 // 4, resident()
-        if target < used <= self.floor:
-            return
-        while used > target and len(self.cache.entries) > 1:
+        target, used, count = limit * 3 // 4, resident(), len(self.cache.entries)
+        self.used, self.growth = used, used - (self.used or used)
+        if used > max(target, self.floor):
+            self.shrink(target, 1)
+            # What remains belongs to the module or the allocator, so collecting after every call would not free it.
+            # New instances reuse the allocator's part unnoticed, so their number must stay below the one that filled it.
+            self.floor = self.used + abs(limit - self.used) // 4
+            self.capacity = count * 3 // 4 if count > 2 else self.capacity
+        if self.used <= target:
+            self.floor = self.capacity = 0
+        elif 0 < self.capacity < len(self.cache.entries):
+            self.cache.drop_oldest(len(self.cache.entries) - max(self.capacity * 3 // 4, 1))
+            gc.collect()
+
+    def shrink(self, target: int, keep: int) -> None:
+        while self.used > target and len(self.cache.entries) > keep:
             self.cache.drop_oldest(max(len(self.cache.entries) // 4, 1))
             if resident() > target:
-                gc.collect()  # an instance may be part of a cycle
-            used = resident()
-        # What remains belongs to the module or the allocator. Collecting after every call would not free it.
-        self.floor = used + abs(limit - used) // 4 if used > target else 0
+                release()
+            self.used = resident()

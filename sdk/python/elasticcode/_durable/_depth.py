@@ -10,6 +10,7 @@ if TYPE_CHECKING:
 
 _SAFE_DEPTH = 40
 SHALLOW_BYTES = 2 * _SAFE_DEPTH  # JSON up to this size cannot be too deep
+_COUNTED_BYTES = 4096  # up to this size, counting the brackets often settles the question
 _MARGIN = 20  # frames by which the next call's stack may be deeper than this one's
 _SQUARE = bytes.maketrans(b"{}", b"[]")
 _OTHERS = bytes(set(range(256)) - set(b'[]{}"'))
@@ -17,9 +18,10 @@ _OTHERS = bytes(set(range(256)) - set(b'[]{}"'))
 
 def check_depth(data: bytes, load: Callable[[], object], what: str = "state") -> None:
     """Calls load if a state's JSON is deep, and raises Rejected if the stack overflows."""
-    if len(data) <= SHALLOW_BYTES:
+    if len(data) <= _COUNTED_BYTES and data.count(b"[") + data.count(b"{") <= _SAFE_DEPTH:
         return
-    marks = data.replace(b"\\\\", b"").replace(b'\\"', b"").translate(_SQUARE, _OTHERS).replace(b'""', b"")
+    unescaped = data.replace(b"\\\\", b"").replace(b'\\"', b"") if b"\\" in data else data
+    marks = unescaped.translate(_SQUARE, _OTHERS).replace(b'""', b"")
     brackets = b"".join(marks.split(b'"')[::2])  # without those in strings
     for _ in range(_SAFE_DEPTH):
         if not (brackets := brackets.replace(b"[]", b"")):

@@ -6,6 +6,7 @@ import functools
 import heapq
 import itertools
 import json
+import threading
 import typing
 from collections.abc import Iterator
 from typing import Any, Callable, NamedTuple
@@ -19,13 +20,18 @@ from .._values._types import ANY, Misfit, Reading, Type
 from .._values._unknown_fields import UnknownFields
 from .._values._writer import SCALARS
 from ._depth import check_depth
+from ._detached import MAX_WATCHED, Detached
 from ._entries import MAX_PAGE, MAX_VALUE, Order, check_totals, encode, key_of, key_size, order_of
+from ._parts import Parts
 
 if typing.TYPE_CHECKING:
     Read = Callable[[dict[str, Any]], str]  # takes the members of a read frame, and returns the JSON of the page
 
 _ABSENT: Any = object()
 _FIRST_PAGE = 100  # entries; an iteration without a limit often stops early
+_SWEEP_BYTES = 1 << 20  # of fetched entries, after which the unused ones are dropped
+_ENTRY_BYTES = 100  # counted for each entry besides its JSON
+_BATCH = 64  # values whose references are counted together
 _READING = Reading(loads=True)
 
 
@@ -82,13 +88,17 @@ class OpenMap:
         self._fetched: dict[Order, bytes] = {}  # the original JSON of the values that can change in place
         self._written: set[Order] = set()
         self._unknown: dict[Order, UnknownFields] = {}  # of the fetched values that have undeclared fields
+        self._size, self._sweep_at = 0, _SWEEP_BYTES
+        self._lock = threading.RLock()  # a thread must not take or set a value that a sweep is dropping
 
     def get(self, key: Any, default: Any) -> Any:
         order = order_of(key)
-        if order not in self._values:
-            entries, _ = self._page({"key": key_of(order)})
-            self._values.setdefault(order, self._load(*entries[0]) if entries else _ABSENT)
-        return default if self._values[order] is _ABSENT else self._values[order]
+        with self._lock:
+            if order not in self._values:
+                entries, _ = self._page({"key": key_of(order)})
+                value = self._values.setdefault(order, self._load(*entries[0]) if entries else _ABSENT)
+                self._size += _ENTRY_BYTES + (len(value) if type(value) is str else 0)
+            return default if self._values[order] is _ABSENT else self._values[order]
 
     def put(self, key: Any, value: Any) -> None:
         order = order_of(key)
@@ -101,8 +111,9 @@ class OpenMap:
         self._write(order_of(key), _ABSENT)
 
     def _write(self, order: Order, value: Any) -> None:
-        self._values[order] = value
-        self._written.add(order)
+        with self._lock:
+            self._values[order] = value
+            self._written.add(order)
         check_totals(len(self._written))
 
     def range(self, start: Any, stop: Any, reverse: bool, limit: int | None) -> Iterator[tuple[Any, Any]]:
@@ -123,22 +134,63 @@ class OpenMap:
 
     def _current(self, entries: Iterator[tuple[Order, Any]]) -> Iterator[tuple[Any, Any]]:
         for order, stored in entries:
-            value = self._values[order] if order in self._values else self._load(order, stored)
+            with self._lock:
+                value = self._values[order] if order in self._values else self._load(order, stored)
             if value is not _ABSENT:
                 key = self._typed(self._declared.key, key_of(order), order, "key")
                 yield tuple(key) if type(key) is list else key, value
 
     def _page(self, query: dict[str, Any]) -> tuple[list[tuple[Order, Any]], bool]:
+        if self._size > self._sweep_at:
+            self._sweep()
         page = _decode(self._read({"map": self._declared.name, **query}))
         if "error" in page:
             raise Rejected(page["error"])
         return [(order_of(key), value) for key, value in page.get("entries", ())], page["more"]
+
+    def _sweep(self) -> None:
+        """Drops the fetched entries that the method has not changed and no longer refers to."""
+        with self._lock:
+            orders = [order for order in self._values if order not in self._written]
+            used = set(self._used(orders))
+            for order in orders:
+                if order not in used and self._is_unchanged(order):
+                    del self._values[order]
+                    self._fetched.pop(order, None)
+                    self._unknown.pop(order, None)
+            self._size = sum(_ENTRY_BYTES + len(data) for data in self._fetched.values())
+            self._sweep_at = 2 * self._size + _SWEEP_BYTES
+
+    def _is_unchanged(self, order: Order) -> bool:
+        try:
+            return order not in self._fetched or encode(self._values[order], "") == self._fetched[order]
+        except Rejected:  # the method may still correct the value
+            return False
+
+    def _used(self, orders: list[Order], size: int = _BATCH) -> Iterator[Order]:
+        """Yields the keys of the values that other code refers into."""
+        for start in range(0, len(orders), size):
+            batch = orders[start : start + size]
+            parts = Parts(self._values, batch)
+            is_used = parts.has_repeats and len(batch) > 1 or parts.used([key for order in batch if order in self._unknown for key in self._unknown[order].found])
+            del parts  # its references would count as uses
+            if is_used:
+                yield from self._used(batch, size // 8) if len(batch) > 1 else batch
+
+    def detach(self, detached: Detached) -> None:
+        """Watches the values that are still in use after the method, because later changes to them are not stored."""
+        name, place = self._declared.name, self._declared.place
+        if self._written:
+            detached.forget_entries({(name, order) for order in self._written})
+        for order in self._used([order for order, value in self._values.items() if type(value) not in SCALARS][-MAX_WATCHED:]):
+            detached.add_entry(place, (name, order), self._values[order])
 
     def _load(self, order: Order, stored: Any) -> Any:
         value = self._typed(self._declared.value, stored, order, "value")
         if type(value) in SCALARS:
             return value
         self._fetched[order] = encode(value, self._declared.place)
+        self._size += _ENTRY_BYTES + len(self._fetched[order])
         if (unknown := UnknownFields(("",), {"": stored}, {"": value})).found:
             self._unknown[order] = unknown
         return self._values.setdefault(order, value)

@@ -5,27 +5,18 @@ docs/internals/worker-protocol.md specifies their JSON. See _scope for the rules
 
 from __future__ import annotations
 
-from time import perf_counter_ns
-
-from .._values import _edition
 from .._values._rejection import Rejected as Rejected
 from .._values._writer import reusable_encoder
-from ._aliases import Aliases
-from ._class_defaults import ClassDefaults
-from ._depth import SHALLOW_BYTES, check_depth
-from ._draft import MAX_STATE, Draft
-from ._writes import Writes, declared_maps
+from ._activation import Activation as Activation
+from ._writes import Writes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Mapping
     from types import ModuleType
     from typing import Any, Callable
 
-    from .._values._declarations import State
-    from .._values._originals import Originals
-    from ._draft import Store
-    from ._maps import OpenMap, Read
+    from ._maps import OpenMap
 
     Encode = Callable[..., bytes]  # takes a value and its name for errors, and returns its JSON; see Draft for `blobs`
 
@@ -90,6 +81,7 @@ class Transaction:
     commits_answers = False  # otherwise a method sends its answers immediately
     is_ahead = False  # the method may have started from an uncommitted state
     postponed = False
+    activation: Activation | None = None  # once the actor is constructed
 
     def __init__(self, actor: type | None, actor_id: str) -> None:
         self.actor, self.actor_id = actor, actor_id
@@ -132,6 +124,8 @@ class Transaction:
 
     def delete_state(self) -> None:
         self.check_change()
+        if self.activation is not None:
+            self.activation.note_deletion()
         self.deleted = True
         self.reminders.clear()
 
@@ -149,6 +143,8 @@ class Transaction:
 
     def actor_changes(self, state: bytes | None) -> list[str]:
         """Returns the members of the changes frame that concern the actor."""
+        if self.deleted and self.activation is not None:
+            self.activation.check_deletion()
         members = ['"delete_state":true'] if self.deleted else [] if state is None else ['"state":' + state.decode()]
         if self.writes is not None and self.writes.is_used and not self.deleted:
             members += self.writes.members(state is not None)
@@ -173,125 +169,6 @@ class Transaction:
                 raise Rejected(f"the arguments of the submitted calls are too large: {size} bytes of JSON (limit {MAX_VALUE})")
             members.append(f'"requests":[{",".join(map(Request.json, self.requests))}]')
         return f"{{{','.join(members)}}}" if members else ""
-
-
-class Activation:
-    """An instance of an actor. Its private attributes last from call to call, and the public ones are reloaded."""
-
-    def __init__(self, transaction: Transaction, encode: Encode, store: Store) -> None:
-        assert transaction.actor is not None
-        self._maps = declared_maps(transaction.actor)
-        self._writes: Writes | None = None  # of the running method
-        self._encode, self._store, self._durable = encode, store, transaction.durable
-        self._encode_declared = encode  # _encode also writes the stored fields that the code does not declare
-        self._declared: State | None = None
-        if _edition.own() >= 2:
-            from .._values._declarations import state_of  # slow to import
-
-            self._declared = state_of(transaction.actor)
-        self._class_defaults = ClassDefaults(transaction.actor, encode, self._declared)
-        transaction.constructing, began = True, perf_counter_ns()
-        self.instance = self._class_defaults.construct()
-        self.load_time = (perf_counter_ns() - began) // 1_000_000 + 1  # milliseconds
-        transaction.constructing = False
-        if not hasattr(self.instance, "__dict__"):
-            raise Rejected("an actor cannot use __slots__, because only attributes in __dict__ are saved; remove __slots__ from the class")
-        defaults = self._checked()
-        self._names = defaults.keys()
-        draft = Draft(encode, defaults, "state")
-        self._defaults: Draft | None = draft  # dropped after the first load if they need stored blobs
-        self.state, self._has_blobs = draft.data, draft.has_stored_blobs()
-        self._aliases = Aliases(self.instance, defaults, encode)
-        self._originals: Originals | None = None
-        self._has_initial = False  # the stored state lacks an attribute that the constructor has set
-
-    def _public(self) -> dict[str, Any]:
-        state = {name: value for name, value in vars(self.instance).items() if name[:1] != "_"}
-        if self._class_defaults.names:
-            self._class_defaults.omit_unchanged(state)
-        return state
-
-    def _checked(self) -> dict[str, Any]:
-        """Returns the public attributes, unless one of them would not be loaded as it is."""
-        state = self._public()
-        if self._declared is not None:
-            self._declared.check(state, self._durable)
-        return state
-
-    def can_load(self, stored: dict[str, Any] | None) -> bool:
-        """Reports whether this instance can load a state. Otherwise only a new one has the constructor's values."""
-        return self._defaults is not None or stored is not None and self._names <= stored.keys()
-
-    def begin(self, transaction: Transaction, state: dict[str, Any] | None, maps: Sequence[dict[str, Any]], read: Read | None) -> None:
-        """Lets a method use stored maps and notify. It precedes load(). The arguments are those of Writes."""
-        self._writes = transaction.writes = Writes(self._maps, state, maps, read)
-        if maps:
-            self._writes.check_not_maps(self.instance)
-
-    def load(self, stored: dict[str, Any] | None, known: bool = False, originals: Originals | None = None) -> None:
-        """Replaces the public attributes with the stored state, and with the constructor's values for the rest.
-
-        known means that self.state is already the JSON of the stored state, which saves encoding it again.
-        originals are the blobs of the stored state.
-        """
-        self._has_initial = not self._names <= (stored or {}).keys()
-        defaults = self._defaults
-        if stored is None or self._has_initial:
-            assert defaults is not None
-            stored, known = {**defaults.load(), **(stored or {})}, known and stored is None
-        if defaults is not None and defaults.has_stored_blobs():
-            self._defaults = None
-        if self._declared is not None:
-            written, stored = stored, self._declared.read(stored, self._durable)
-            self._encode = self._declared.encoder(self._encode_declared, written, {**stored, **self._aliases.kept})
-        self._clear()
-        attributes = vars(self.instance)
-        for name, value in stored.items():
-            if name[:1] != "_":
-                attributes[name] = self._aliases.kept.get(name, value)
-        if self._class_defaults.names:
-            self._class_defaults.add(attributes)
-        if not known or self._has_blobs:  # the node has replaced the URLs of new blobs
-            draft = Draft(self._encode, self._public(), "state", originals)
-            if draft.contents and originals is None:  # only Originals can detect a change of these
-                from .._values._originals import Originals  # slow to import
-
-                originals = Originals()
-                draft = Draft(self._encode, self._public(), "state", originals)
-            self.state = draft.data
-        self._originals = originals
-        if originals is not None:
-            originals.loading = False
-
-    def changed(self, initial: bool) -> bytes | None:
-        """Returns the new state and sends its new blobs, or returns None if it is the one that was loaded.
-
-        With initial, values from the constructor count as a change until they are stored, if they fit in a state.
-        """
-        public = self._checked()
-        draft = Draft(self._encode, public, "state", self._originals)
-        self._has_blobs = draft.has_stored_blobs()
-        unchanged = draft.data == self.state and not (initial and self._has_initial and len(draft.data) <= MAX_STATE)
-        writes, self._writes = self._writes, None
-        if writes is not None and writes.is_used and writes.finish(self.instance):
-            unchanged = False
-        self._aliases.update(public, self._has_blobs)
-        if not unchanged and len(draft.data) > SHALLOW_BYTES:
-            check_depth(draft.data, lambda: draft.load() if self._declared is None else self._declared.read(draft.load(), self._durable))
-        self.state, state = draft.data, None if unchanged else draft.send(self._store)
-        if self._has_blobs:  # an idle instance must not use their memory
-            self._clear()
-        return state
-
-    def can_run_ahead(self) -> bool:
-        """Reports whether the state's JSON is all that the next method needs."""
-        return not self._has_blobs
-
-    def _clear(self) -> None:
-        attributes = vars(self.instance)
-        for name in [*attributes]:
-            if name[:1] != "_":
-                del attributes[name]
 
 
 def check_result(value: Any) -> None:

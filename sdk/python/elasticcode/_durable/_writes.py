@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
     from typing import Any
 
+    from ._detached import Detached
     from ._maps import Declared, OpenMap, Read
 
 
@@ -80,6 +81,11 @@ class Writes:
         sizes = [size for writes in self._written.values() for _, size in writes]
         check_totals(len(self.notifications) + len(sizes), self._size + sum(sizes))
         return bool(sizes or self.notifications and not self._has_state)
+
+    def detach(self, detached: Detached) -> None:
+        """Watches the values that the instance still uses after finish()."""
+        for each in self._open.values():
+            each.detach(detached)
 
     def members(self, has_state: bool) -> list[str]:
         """Returns the members of the changes frame."""

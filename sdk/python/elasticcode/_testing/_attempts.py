@@ -20,7 +20,7 @@ from .._values._originals import read_state
 from ..call import _local, _local_artifacts, _local_checkpoints
 from ..errors import Refused, Retry
 from ..tree import Tree
-from . import _answers, _policies, _signature
+from . import _answers, _policies, _reloads, _signature
 from ._failures import Stalled, failure_of
 from ._injection import Attempt, FaultyAttempt, Stopped
 from ._local_calls import Scheduler
@@ -157,13 +157,18 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         _scope.current.set(transaction)
         stored = json.loads(state) if state else None
         originals = None if stored is None else read_state(method.cls, stored, _uploads.LocalStore(), _edition.own())
-        activation = cached if cached and cached.can_load(stored) else Activation(transaction, encode, store)
+        reloads = scheduler.plan is not None and scheduler.plan.reloads
+        activation = cached if cached and cached.can_load(stored) and not reloads else Activation(transaction, encode, store)
         activation.begin(transaction, stored, maps.info(), maps.read)
-        activation.load(stored, originals=originals)
+        activation.load(stored, originals=originals, method=call.socket)
+        if cached and scheduler.plan is not None:
+            scheduler.plan.reuses_instances = True
+            if reloads:
+                scheduler.plan.unstored.update(_reloads.differences(cached.instance, activation.instance))
         *positional, named = _encoding.decode(call.args)
         with attempt.watching(method.function):
             value = _signature.call(method.function, [activation.instance, *positional], named, method=True)
-        value = _awaited(value, attempt, method.function)
+        value = _awaited(_checking_tasks(value, activation) if inspect.iscoroutine(value) else value, attempt, method.function)
         check_result(value)
         _signature.types(method.function, method=True).check_result(value)
         result = encode(value, "result", method.function)
@@ -192,6 +197,12 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         else:
             scheduler.send(sent[request["number"]])
     scheduler.end(call, {"state": "finished", "result": result.decode()})
+
+
+async def _checking_tasks(method: Any, activation: Activation) -> Any:
+    value = await method
+    activation.check_tasks(asyncio.all_tasks)  # before asyncio.run() cancels them
+    return value
 
 
 def _awaited(value: Any, attempt: Attempt, function: Any) -> Any:

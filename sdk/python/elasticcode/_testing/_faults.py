@@ -63,6 +63,9 @@ class Plan:
         self.injected: dict[Point, Fault] = {}
         self.log: list[Entry] = []
         self.open_blocks = 0  # of `with testing.local()`
+        self.reuses_instances = False  # an actor has run several methods
+        self.reloads = False  # each method gets a new instance
+        self.unstored: set[str] = set()  # the attributes that those instances did not get back
         self._counts: Counter[tuple[str, str]] = Counter()
 
     @contextlib.contextmanager

@@ -44,7 +44,7 @@ class CrashTest:
         if seed is not None and seed < 0:
             return Verdict(problem=f"--flow-seed must not be negative, but is {seed}")
         try:
-            return _search.search(self._run, self._kinds, range(1, runs + 1) if seed is None else [seed] if seed else [])
+            return _search.search(self._run, self._kinds, range(1, runs + 1) if seed is None else [seed] if seed else [], self._item.nodeid)
         except _Skipped:
             return Verdict()
 

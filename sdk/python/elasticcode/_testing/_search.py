@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Callable, NamedTuple
 
+from . import _reloads
 from ._faults import END, Entry, Fault, Offer, Plan, Point
 
 Run = Callable[[Plan], str]  # runs the test with a plan, and returns its failure, or "" if it passes
@@ -28,7 +29,7 @@ class Verdict(NamedTuple):
     problem: str = ""
 
 
-def search(run: Run, kinds: Collection[str], seeds: Iterable[int]) -> Verdict:
+def search(run: Run, kinds: Collection[str], seeds: Collection[int], name: str = "the test") -> Verdict:
     """Runs a test without faults, and then with each seed until it fails."""
     baseline = Plan(kinds)
     if failure := run(baseline):
@@ -44,6 +45,8 @@ def search(run: Run, kinds: Collection[str], seeds: Iterable[int]) -> Verdict:
             if not run(Plan(kinds, seed, plan.injected)):
                 return Verdict(problem=f"{nondeterministic(seed, failure)}\n{describe(plan)}")
             return _move_into_bodies(run, kinds, _shrink(run, kinds, Verdict(failure, seed, plan.injected)), [*baseline.offers, *plan.offers])
+    if baseline.reuses_instances and seeds:
+        _reloads.check(run, kinds, name)
     return Verdict()
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 from ._differences import subscript
 from ._types import ANY, DRY, Anything, Changed, Misfit, Reading, Type, preview, same
-from ._writer import SCALARS, short
+from ._writer import SCALARS, are_flat_rows, short
 
 
 def _each(types: Iterable[Type], values: Iterable[Any], reading: Reading) -> list[Any]:
@@ -47,12 +47,16 @@ class Collection(Type):
     def __init__(self, name: str, cls: Any, item: Type) -> None:
         self.name, self.cls, self.item = name, cls, item
         self.classes, self.plain = (cls,), cls is list and item.plain
+        self._cells = item.item.exact if type(item) is Mapping and self.plain else None  # of a list of plain dicts
+
+    def _has_exact_items(self, value: Any) -> bool:
+        return are_flat_rows(value, self._cells) if self._cells else self.item.exact.issuperset(map(type, value))
 
     def read(self, value: Any, reading: Reading) -> Any:
         if type(value) not in (list, self.cls):
             raise self.misfit(value)
         made = value
-        if not (type(self.item) is Anything and not reading.loads or self.item.exact.issuperset(map(type, value))):
+        if not (type(self.item) is Anything and not reading.loads or self._has_exact_items(value)):
             made = _each([self.item] * len(value), value, reading)
             if self.plain and all(map(is_, made, value)):
                 return value
@@ -70,7 +74,7 @@ class Collection(Type):
     def check_own(self, value: Any) -> bool:
         if isinstance(value, deque) and value.maxlen is not None and self.cls is deque:
             raise Changed(f"the value is declared as {self.name}, and would lose its maxlen", "use a deque without maxlen, or register a subclass")
-        if self.item.exact.issuperset(map(type, value)):
+        if self._has_exact_items(value):
             return True
         exact = self.item is ANY or _check_each([self.item] * len(value), value)
         if self.cls in (set, frozenset) and (not exact or self.item is ANY):
@@ -80,7 +84,7 @@ class Collection(Type):
     def verify(self, value: Any, sparse: bool) -> None:
         if type(value) is not self.cls or getattr(value, "maxlen", None) is not None:
             super().verify(value, sparse)
-        elif not self.item.exact.issuperset(map(type, value)):
+        elif not self._has_exact_items(value):
             _verify_each([self.item] * len(value), value, sparse)
 
     def parts(self) -> Iterable[Type]:

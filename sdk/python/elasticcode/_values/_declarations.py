@@ -25,7 +25,7 @@ from ._types import ANY, DRY, Anything, Changed, Misfit, NeedsSpelling, Parsed, 
 from ._unions import Union
 from ._unknown_fields import UnknownFields
 from ._wrappers import keeps_positions
-from ._writer import SCALARS, quoted, short
+from ._writer import SCALARS, are_flat_rows, quoted, short
 
 ROUTES = ("plugs", "output")  # the parameters that a worker supplies
 REMEDY = "change the value or the annotation"
@@ -337,9 +337,9 @@ class State:
             if name[:1] != "_" and special_name(typing.get_origin(resolved := scope.resolve(hint)) or resolved) != "ClassVar"
         }
 
-    def read(self, stored: dict[str, Any], durable: bool) -> dict[str, Any]:
+    def read(self, stored: dict[str, Any], durable: bool, has_tags: bool = True) -> dict[str, Any]:
         """Returns the declared values of a stored state, or raises Rejected."""
-        made, reading = {}, Reading(loads=True, durable=durable)
+        made, reading = {}, Reading(loads=True, durable=durable) if has_tags or durable else _PLAIN
         for name, value in stored.items():
             try:
                 made[name] = self.attributes.get(name, ANY).read(value, reading)
@@ -390,6 +390,8 @@ def _changing(value: Any, durable: bool) -> tuple[str, str] | None:
             if id(value) in seen:
                 continue
             seen.add(id(value))
+            if kind is list and are_flat_rows(value):
+                continue
             if kind is list or {str}.issuperset(map(type, value)):
                 todo += [(inner, (key, path)) for key, inner in (enumerate(value) if kind is list else value.items()) if type(inner) not in SCALARS]
                 continue

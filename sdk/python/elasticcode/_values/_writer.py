@@ -12,8 +12,9 @@ from __future__ import annotations
 import json
 import os
 import sys
+from itertools import chain
 
-from ._fields import adapter_of, has_adapter, is_struct, struct_members, unset_fields
+from ._fields import adapter_of, has_adapter, is_struct, keys_of, struct_members, unset_fields
 from ._fields import is_model as is_model
 from ._registry import JSON_TYPES, REGISTERED, registration
 from ._tags import float_tag, is_a, is_blob, is_data
@@ -185,11 +186,11 @@ class Writer:
                 return registered[1](value)
             except Exception as error:
                 self._refuse(f"cannot be sent: the encode function of {kind.__name__} raised {type(error).__name__}: {error}")
-        if hasattr(kind, "__dataclass_fields__") and not is_blob(value):
+        if hasattr(kind, "__dataclass_fields__") and not hasattr(kind, "__flow_kinds__") and not isinstance(value, (bytes, bytearray)):
             names = kind.__dataclass_fields__
             if self._is_old_worker():
                 return {name: getattr(value, name) for name in names if hasattr(value, name)}
-            return {field.name: getattr(value, field.name) for field in sys.modules["dataclasses"].fields(value)}
+            return {name: getattr(value, name) for name in keys_of(value.__class__) or ()}
         if is_a(value, "datetime.date") or is_a(value, "datetime.time"):
             return value.isoformat() if value == value else None  # pandas' NaT is a datetime that is not equal to itself
         if is_a(value, "decimal.Decimal") or is_a(value, "uuid.UUID"):
@@ -326,6 +327,13 @@ def _cells(column: Any) -> list[Any]:
     return [None if isinstance(cell, float) and cell != cell else cell for cell in column.tolist()]
 
 
+def are_flat_rows(rows: Any, kinds: frozenset[type] = SCALARS) -> bool:
+    """Reports whether all items are dicts with string keys, and with values of some classes. It is faster than a loop."""
+    return (
+        {dict}.issuperset(map(type, rows)) and kinds.issuperset(map(type, chain.from_iterable(map(dict.values, rows)))) and {str}.issuperset(map(type, chain.from_iterable(rows)))
+    )
+
+
 def has_only_json_types(value: Any, arrays: tuple[type, ...] = (list, tuple)) -> bool:
     """Reports whether a value has only plain JSON types. json also accepts non-string keys and numeric enums."""
     todo, seen = [value], set()
@@ -342,6 +350,8 @@ def has_only_json_types(value: Any, arrays: tuple[type, ...] = (list, tuple)) ->
             value = value.values()
         elif kind not in arrays:
             return False
+        elif len(value) > 8 and are_flat_rows(value):
+            continue
         for inner in value:
             if type(inner) not in SCALARS:
                 todo.append(inner)

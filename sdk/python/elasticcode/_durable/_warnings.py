@@ -1,0 +1,18 @@
+"""Warns about an actor's data that is not stored. See _scope for the rules on imports."""
+
+from __future__ import annotations
+
+_MAX_WARNINGS = 1000
+
+issued: dict[str, None] = {}  # in order, for the summary of a pytest run
+
+
+def warn(message: str, repeat: bool = False) -> None:
+    """Logs a message once in this process. The warnings module would fail the test suites that treat warnings as errors."""
+    is_new = message not in issued and len(issued) < _MAX_WARNINGS
+    if is_new:
+        issued[message] = None
+    if is_new or repeat:
+        import logging  # slow to import
+
+        logging.getLogger("elasticcode").warning("%s", message)
