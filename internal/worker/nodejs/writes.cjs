@@ -87,16 +87,21 @@ class Writes {
     return page;
   }
 
+  hasRead() {
+    return Object.values(this.maps).some((map) => map.wasRead);
+  }
+
   /** Delays a method's result until its map operations have ended, so that it commits all its work or none. @param {any} result */
   settle(result) {
-    if (typeof result?.then !== 'function' && !Object.values(this.maps).some((map) => map.wasRead)) return result;
+    if (typeof result?.then !== 'function' && !this.hasRead()) return result;
     return Promise.resolve(result).then(async (value) => {
-      if (Object.values(this.maps).some((map) => map.wasRead)) await new Promise(setImmediate); // by then, an unhandled rejection has failed the call
-      while (this.pending.length) {
-        warn(`a method returned while it was still reading ${this.instance.constructor.name}.${this.pending[0]}; await each get(), has() and range()`);
+      await new Promise(process.nextTick); // this follows all promise callbacks that are due
+      if (!this.hasRead()) return value;
+      do {
+        if (this.pending.length) warn(`a method returned while it was still reading ${this.instance.constructor.name}.${this.pending[0]}; await each get(), has() and range()`);
         await this.reading;
-        await new Promise(setImmediate);
-      }
+        await new Promise(setImmediate); // by then, an unhandled rejection has failed the call
+      } while (this.pending.length);
       return value;
     });
   }
