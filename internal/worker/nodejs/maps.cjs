@@ -10,7 +10,7 @@ const { isObject, reachable } = require('./owners.cjs');
 const [MAX_KEY, MAX_ELEMENTS, MAX_VALUE, MAX_PAGE] = [512, 16, 64 << 10, 1000];
 const [MAX_WRITES, MAX_WRITE_BYTES] = [4096, 256 << 10];
 const FIRST_PAGE = 100; // an iteration without a limit often stops early
-const SWEEP_BYTES = 4 << 20; // of fetched entries, after which the unused ones are dropped
+const SWEEP_BYTES = 1 << 20; // of fetched entries, after which the unused ones are dropped
 const ENTRY_BYTES = 200; // counted for each entry besides its JSON
 
 /**
@@ -77,7 +77,8 @@ class OpenMap {
 
   /** Fetches a page. In between, it drops the entries that the method has not changed and no longer refers to. @type {Read} */
   async read(query) {
-    if (this.#size <= this.#sweepAt) return this.#read(query);
+    // A collection takes longer in a large heap, so it must also free more there.
+    if (this.#size <= this.#sweepAt || this.#size < process.memoryUsage().heapUsed / 32) return this.#read(query);
     this.#size = 0;
     // A WeakRef is strong until the event loop's next turn, so it must be created before the wait.
     for (const entry of this.entries.values()) entry.weak ??= new WeakRef(entry);

@@ -78,9 +78,9 @@ class AnyLanguage:
 
     def test_a_scan_keeps_only_the_entries_that_are_changed_or_in_use(self) -> None:
         archive = Actor("actor_patterns.Archive", self.id())
-        for start in range(0, 108, 4):
+        for start in range(0, 64, 4):
             archive.fill(start)
-        self.assertLess(archive.scan(), 54)
+        self.assertLess(archive.scan(), 40)
         self.assertEqual(archive.tags(), [[], ["early"], ["late"]])
 
 

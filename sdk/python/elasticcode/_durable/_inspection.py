@@ -11,7 +11,7 @@ from functools import lru_cache
 
 from .. import _worker
 from .._values._fields import fields_of
-from .._values._writer import SCALARS
+from .._values._writer import SCALARS, has_only_json_types
 from ._class_defaults import ClassDefaults, mutable_defaults, public_members
 from ._parts import CONTAINERS, is_library, snapshot
 from ._warnings import warn
@@ -34,7 +34,8 @@ def class_warnings(cls: type) -> Iterator[str]:
         if type(member) is property and (code := getattr(member.fset, "__code__", None)) and (assigned := _assigned(code)) and all(each[0] == "_" for each in assigned):
             yield f"{cls.__name__}.{name} is not stored, because its setter assigns the private attribute {min(assigned)}; use a public attribute"
     for name, value in mutable_defaults(cls).items():
-        if issubclass(type(value), CONTAINERS) and any(value is each for each in list(getattr(sys.modules.get(cls.__module__), "__dict__", {}).values())):
+        is_global = any(value is each for each in list(getattr(sys.modules.get(cls.__module__), "__dict__", {}).values()))
+        if is_global and has_only_json_types(value, (list,)):
             yield f"each actor gets a copy of {cls.__name__}.{name}, which follows the module's value between calls until the actor changes it; to share the value, declare it as a ClassVar"
 
 

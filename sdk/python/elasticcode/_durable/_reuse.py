@@ -47,7 +47,10 @@ class Reuse:
             merger.taken = merger.taken | used if merger.taken else used  # only these can also be part of another attribute
             loaded[name] = previous[name]
             return True
-        loaded[name] = merger.merge(previous[name], loaded[name])
+        try:
+            loaded[name] = merger.merge(previous[name], loaded[name])
+        except RecursionError:  # JSON can be nested more deeply
+            loaded[name] = previous[name]
         while merger.repeats:
             warn_about_repeat(place, merger.repeats.pop())
         return False
