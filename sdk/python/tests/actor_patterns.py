@@ -210,9 +210,11 @@ class Prop(Pattern):
         return self.n
 
 
-@dataclass(slots=True)
 class _Base:
-    n: int = 0
+    __slots__ = ("n",)
+
+    def __init__(self):
+        self.n = 0
 
 
 @actor
@@ -486,6 +488,17 @@ class Client:
     def fetch(self):
         self._client.rows["requests"] = self._client.rows.get("requests", 0) + 1
         return [self._client.rows, self.headers]
+
+
+@actor
+class Configured:
+    seat: Seat
+
+    def __init__(self):
+        self.seat = self._initial = Seat()
+
+    def use(self):
+        self.seat.n = self._initial._cached = 1
 
 
 RATES, SQUARES = {"USD": 1}, {}

@@ -8,14 +8,16 @@ import inspect
 import io
 import logging
 import random
+import re
 import runpy
 import shutil
+import subprocess
 import unittest
 from pathlib import Path
 from typing import Any
 from unittest import mock
 
-from deployment import Deployment
+from deployment import BIN, Deployment
 
 # isort: split
 import actor_patterns
@@ -172,7 +174,8 @@ class Locally(InPython, Local):
 class LocallyInEdition3(Local):
     edition = 3
 
-    def test_lost_writes_are_refused(self) -> None:
+    def test_only_lost_writes_are_refused(self) -> None:
+        self.assertIsNone(Actor(actor_patterns.Configured, 1).use())
         self.assertRaisesRegex(RemoteError, "self._client.*would be lost", Actor(actor_patterns.Client, 1).fetch)
         self.assertRaisesRegex(RemoteError, "@readonly", Actor(actor_patterns.Wallet, 1).square, 2)
 
@@ -191,9 +194,16 @@ class Deployed(Deployment):
     def log_of(self, call: Any) -> str:
         return call.logs()
 
+    def spawn_output(self, file: str, code: str) -> str:
+        self.commit({file: code})
+        command = [BIN / "flowcli", "-a", self.node.address, "spawn", "-g", ".", "-m", Path(file).stem]
+        return subprocess.run(command, cwd=self.repository, check=True, capture_output=True, text=True).stderr
+
 
 class OnANode(InPython, Deployed):
-    pass
+    def test_a_deployment_warns_about_a_copied_table(self) -> None:
+        code = "from elasticcode import actor\nRATES = {}\n@actor\nclass Wallet:\n    rates = RATES\n    shared: 'ClassVar' = RATES\n    def get(self): pass\n"
+        self.assertEqual(re.findall(r"a copy of (\S+)", self.spawn_output("copied.py", code)), ["Wallet.rates"])
 
 
 class InNodeJS(AnyLanguage, Deployed):

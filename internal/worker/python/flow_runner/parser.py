@@ -357,8 +357,7 @@ class Declarations:
             name, value = dotted(member.targets[0] if isinstance(member, ast.Assign) else member.target), member.value
             if value is None and dataclass and constructor is None:
                 raise mistake(member, "%s.%s needs a default, because an actor is created without arguments" % (node.name, name))
-            mutable = isinstance(value, MUTABLE) or isinstance(value, ast.Call) and dotted(value.func).rpartition(".")[2] in MUTABLE_TYPES
-            if mutable and not name.startswith("__"):
+            if is_mutable(value) and not name.startswith("__"):
                 raise mistake(member, "%s.%s is a mutable class attribute, which all actors in a worker would share; set it in __init__, or move it to module level if it is a constant" % (node.name, name))
         for parameter in asked(constructor, self.text, self.decorating())[1:] if constructor else ():
             if not parameter["has_default"] and parameter["kind"] not in (VAR_POSITIONAL, VAR_KEYWORD):
@@ -456,11 +455,33 @@ def ignored_tasks(data):
     return ["@task has no effect on %s, because %s (edition 3 refuses this)" % (name, why) for node, name, why in found if "task" in declarations.decorators(node)]
 
 
+def is_mutable(value) -> bool:
+    return isinstance(value, MUTABLE) or isinstance(value, ast.Call) and dotted(value.func).rpartition(".")[2] in MUTABLE_TYPES
+
+
+def assignments(body: list) -> dict:
+    """Returns the values that some statements assign by name, except to a ClassVar."""
+    plain = [each for each in body if isinstance(each, ast.Assign) or isinstance(each, ast.AnnAssign) and "ClassVar" not in ast.dump(each.annotation)]
+    return {dotted(each.targets[0] if isinstance(each, ast.Assign) else each.target): each.value for each in plain}
+
+
+def copied_tables(data: bytes) -> list:
+    """Returns a warning for each default of an actor that is a mutable value of its module. A worker finds more of them."""
+    if b"actor" not in data:
+        return []
+    defined, declarations = parse(data, Declarations)
+    tables = {name for name, value in assignments(ast.parse(data).body).items() if is_mutable(value)}
+    actors = [node for node, _ in defined if isinstance(node, ast.ClassDef) and "actor" in declarations.decorators(node)]
+    message = "each actor gets a copy of %s.%s if it fits in the state; to share the module's value, declare the attribute as a ClassVar"
+    return [message % (node.name, name) for node in actors for name, value in assignments(node.body).items()
+            if name[:1] != "_" and isinstance(value, ast.Name) and value.id in tables]
+
+
 def main():
     try:
         data = sys.stdin.buffer.read()
         found = {"functions": functions(data)}
-        if b"elasticcode" in data and (warnings := ignored_tasks(data)):
+        if b"elasticcode" in data and (warnings := ignored_tasks(data) + copied_tables(data)):
             found["warnings"] = warnings
     except SyntaxError as e:
         where = "line %s: " % e.lineno if e.lineno else ""

@@ -20,6 +20,7 @@ _CHECKS = 8  # after each method, this many of the newest values are compared, a
 class _Watched:
     def __init__(self, value: Any, message: str, key: object = None) -> None:
         self.value, self.message, self.key, self.snapshot = value, message, key, snapshot(value)
+        self.data: object = None  # of a link: the part of the snapshot that would be stored
 
 
 class Detached:
@@ -43,6 +44,7 @@ class Detached:
         else:
             message = f"a change to the object that __init__ assigned to {place} is not stored, because {reason}"
         if len((link := _Watched(defaults[name], message, owner)).snapshot) <= _MAX_BYTES:
+            link.data = _stored_form(link.value)
             self._links[name] = link, refuses and bool(owner)
 
     def add_shared(self, place: str, objects: list[Any]) -> None:
@@ -67,10 +69,12 @@ class Detached:
         for name, (link, refuses) in [*self._links.items()]:
             if (now := snapshot(link.value)) == link.snapshot:
                 continue
-            link.snapshot = now
+            before, link.snapshot, link.data = link.data, now, _stored_form(link.value)
+            if link.data == before:  # for example, an object has cached a property
+                continue
             if name in state and not Parts(state, [name]).by_id.keys().isdisjoint(_mutable_ids(link.value)):
                 del self._links[name]  # the method has put the object into the state
-            elif name in state and _has_copy(state[name], link.value):
+            elif name in state and _stored_form(state[name]) == link.data:
                 self._links[name] = link, refuses and not has_changed  # a method that copies the change knows of the link
                 if not has_changed:
                     warn(link.message)
@@ -89,10 +93,10 @@ def _mutable_ids(value: Any) -> list[int]:
     return [key for key, part in Parts({0: value}, [0]).by_id.items() if not isinstance(part, tuple)][1:]  # see Parts.used for the first
 
 
-def _has_copy(stored: Any, value: Any) -> bool:
+def _stored_form(value: Any) -> object:
     from .._values._types import Misfit, preview  # slow to import
 
     try:
-        return snapshot(preview(stored)) == snapshot(preview(value))
+        return snapshot(preview(value))
     except Misfit:
-        return False
+        return None

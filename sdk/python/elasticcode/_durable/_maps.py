@@ -141,15 +141,16 @@ class OpenMap:
                 yield tuple(key) if type(key) is list else key, value
 
     def _page(self, query: dict[str, Any]) -> tuple[list[tuple[Order, Any]], bool]:
-        if self._size > self._sweep_at:
-            self._sweep()
+        self._sweep()
         page = _decode(self._read({"map": self._declared.name, **query}))
         if "error" in page:
             raise Rejected(page["error"])
         return [(order_of(key), value) for key, value in page.get("entries", ())], page["more"]
 
     def _sweep(self) -> None:
-        """Drops the fetched entries that the method has not changed and no longer refers to."""
+        """Drops the fetched entries that the method has not changed and no longer refers to, if there are many."""
+        if self._size <= self._sweep_at:
+            return
         with self._lock:
             orders = [order for order in self._values if order not in self._written]
             used = set(self._used(orders))
@@ -186,6 +187,7 @@ class OpenMap:
             detached.add_entry(place, (name, order), self._values[order])
 
     def _load(self, order: Order, stored: Any) -> Any:
+        self._sweep()
         value = self._typed(self._declared.value, stored, order, "value")
         if type(value) in SCALARS:
             return value
