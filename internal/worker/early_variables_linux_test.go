@@ -113,3 +113,14 @@ func TestGoOutputStaysOutOfTheLogOfAnotherCall(t *testing.T) {
 		}
 	}
 }
+
+func TestLocalCodeHasTheProcessorsTimeZoneAndPath(t *testing.T) {
+	t.Parallel()
+	env := module(t, "import time, vendored\nassert time.localtime(0).tm_min == 7\n")
+	addFiles(t, env.Dir, map[string]string{"lib/vendored.py": ""})
+	env.Env = []string{"TZ=ODD-0:07", "PYTHONPATH=lib"}
+	var output strings.Builder
+	if _, err := LoadLocal(t.Context(), LocalConfig{Code: env, Output: &output}); err != nil {
+		t.Errorf("%v: %s", err, &output)
+	}
+}

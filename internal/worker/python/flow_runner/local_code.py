@@ -25,6 +25,9 @@ def load(hello: dict) -> App | Module:
     if "root" in hello:
         os.chdir(hello["root"])
         check_package(sys.path[-1])
+    if not hello.get("app"):  # an app adds the processor's PYTHONPATH itself
+        project = hello.get("root") or "".join(hello["paths"][:1])
+        sys.path += [os.path.join(project, path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep) if path]
     code = App(hello) if hello.get("app") else Module(hello)
     if isinstance(code, App):
         code.functions = {name: Function(name, function, code.actors.get(name.rpartition(".")[0])) for name, (function, _) in code.added.items()}
