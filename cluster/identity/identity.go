@@ -46,6 +46,16 @@ const (
 // StandbyDir is the subdirectory in which a standby is stored until it is promoted.
 const StandbyDir = "standby"
 
+// RecoveredDir is the subdirectory from which a recovery moves its result into place.
+const RecoveredDir = "recovered.partial"
+
+// HoldsRecovery reports whether a recovery has started to replace a directory's contents, and has not
+// finished.
+func HoldsRecovery(path string) bool {
+	_, err := os.Stat(filepath.Join(path, RecoveredDir, file))
+	return err == nil
+}
+
 // Directory is a data directory that this process holds.
 type Directory struct {
 	path     string
@@ -64,6 +74,9 @@ func Open(path, name, newName string) (*Directory, error) {
 	if holdsStandby(path) {
 		return nil, messages.Errorf(messages.Conflict, op, path, "the directory holds a standby that has not been promoted").
 			WithHint("promote it first: flow-node restore s3://BUCKET/PREFIX --identity FILE --data %s --promote", path)
+	}
+	if HoldsRecovery(path) {
+		return nil, messages.Errorf(messages.Conflict, op, path, "a recovery of the directory has not finished").WithHint("finish it: flow-node recover --data %s --yes", path)
 	}
 	if err := makeDurable(path); err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, path, "%v", err).WithHint("choose another directory with --data")

@@ -32,8 +32,9 @@ none of that group's data is lost.
 If no copy of a partition is left, --without-partition replaces it with an empty partition.
 Its calls, workflows and actor state are lost, but its processors and queues work again.
 
-The old directory is kept as DIR.before. The recovered network has a new ID, so nodes of the
-old network are rejected. They can rejoin with empty data directories.
+The old directory is kept as DIR.before, or as DIR/before if DIR is a mount point or its parent
+is read-only. The recovered network has a new ID, so nodes of the old network are rejected. They
+can rejoin with empty data directories.
 
 Flags:
 `
@@ -72,6 +73,10 @@ func recoverData(args []string, env func(string) (string, bool)) int {
 }
 
 func printRecovered(to io.Writer, r restore.Recovered, o restore.Survivors) {
+	if len(r.Groups) == 0 {
+		fmt.Fprintf(to, "finished the interrupted recovery of %s; the old data is in %s\n", o.Dir, r.Before)
+		return
+	}
 	t := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "GROUP\tFROM\tLAST ENTRY\tWRITTEN\tVOTERS HERE\tMAY BE MISSING")
 	for _, g := range r.Groups {

@@ -116,6 +116,8 @@ func (b bucketFlags) runStandby(ctx context.Context, address string, o restore.O
 			state = "out of date, because " + status.Stopped
 		case status.Waiting:
 			state = "waiting for a new base backup"
+		case status.Stale != "":
+			state = "possibly out of date, because " + status.Stale
 		}
 		if state != lastState || time.Since(reported) >= standbyReport {
 			fmt.Fprintf(out, "the standby has network %s as of %s; %s\n", status.Network, status.Position.UTC().Format(time.RFC3339), state)

@@ -2,6 +2,7 @@ package blob
 
 import (
 	"context"
+	"errors"
 	"io"
 )
 
@@ -22,6 +23,8 @@ type Bucket interface {
 type Archive interface {
 	// Create stores an object when data ends. It returns fs.ErrExist if the key is taken.
 	Create(ctx context.Context, key string, data io.Reader) error
+	// Put stores or replaces an object.
+	Put(ctx context.Context, key string, data io.ReaderAt, size int64) error
 	// Read returns fs.ErrNotExist only if the store reports that the key is unknown.
 	Read(ctx context.Context, key string) (io.ReadCloser, error)
 	Delete(ctx context.Context, key string) error
@@ -30,4 +33,10 @@ type Archive interface {
 	Scan(ctx context.Context, prefix, after string, visit func(key string) bool) error
 	// Folders returns the distinct first path elements of the keys.
 	Folders(ctx context.Context) ([]string, error)
+	// Parent returns the store without the last element of its path, and that element. The element is
+	// empty at the root of a bucket.
+	Parent() (Archive, string)
 }
+
+// ErrNoBucket means that the store reports that the whole bucket does not exist.
+var ErrNoBucket = errors.New("NoSuchBucket")

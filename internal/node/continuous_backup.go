@@ -145,6 +145,9 @@ func (n *Node) localBackupStatus() *messages.BackupStatus {
 	if s == nil {
 		return nil
 	}
+	if s.State == messages.BackupCurrent { // only a writer can prove that
+		s.State = messages.BackupStarting
+	}
 	if w := n.archiver.Load(); w != nil && s.State != messages.BackupSuperseded {
 		if live := w.Status(); live.Since == s.Since {
 			s = live

@@ -20,7 +20,7 @@ import (
 
 // follow runs a standby for one update.
 func (b *backedUp) follow(r restore.Remote, dir string) (restore.StandbyStatus, error) {
-	standby, err := r.OpenStandby(b.t.Context(), restore.Options{Dir: dir})
+	standby, err := r.OpenStandby(b.t.Context(), restore.Options{Dir: dir, Now: b.now})
 	if err != nil {
 		return restore.StandbyStatus{}, err
 	}
@@ -36,7 +36,8 @@ func (b *backedUp) resetWriter() {
 
 // removeGenerations converts a standby, and a bucket without blobs, to the format of release a032240c.
 func (b *backedUp) removeGenerations(dir string) {
-	fields := regexp.MustCompile(`(?i),"(generation|written|until)":[^,}]*`)
+	b.store.Remove("/alive")
+	fields := regexp.MustCompile(`(?i),"(generation|written|until|heartbeats?)":[^,}]*`)
 	for _, key := range b.store.Keys("") {
 		line, rest, _ := bytes.Cut(b.store.Object(key), []byte("\n"))
 		line = append(fields.ReplaceAll(line, nil), '\n')

@@ -73,7 +73,7 @@ func (d *backupDrill) work(calls int) {
 	for range calls {
 		submitted, err := d.client.Submit(d.t.Context(), &messages.RunRequest{Socket: "echo", Data: new("1")})
 		d.must(err)
-		d.calls = append(d.calls, acknowledgedCall{submitted.Id, time.Now()})
+		d.calls = append(d.calls, acknowledgedCall{submitted.Id, d.now()})
 		if s := d.step(); s.Problem != "" {
 			d.t.Fatal(s.Problem)
 		}

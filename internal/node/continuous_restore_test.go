@@ -72,19 +72,20 @@ func (b *backedUp) remote() restore.Remote {
 	return restore.Remote{Store: b.open(b.prefix), Keys: bucket.Identities{b.key}}
 }
 
+func (b *backedUp) now() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }
+
 // newWriter returns the writer of a new leader.
 func (b *backedUp) newWriter() *continuous.Writer {
 	n := b.nodes[0]
 	recipients, err := bucket.ParseRecipients([]string{b.key.Recipient().String()})
 	b.must(err)
 	to := continuous.Destination{Folder: bucket.FolderOf(b.open(b.prefix), n.network()), Recipients: recipients, Keep: 30 * time.Hour}
-	now := func() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }
-	return continuous.New(continuous.Config{Now: now, Logger: n.log,
+	return continuous.New(continuous.Config{Now: b.now, Logger: n.log,
 		Destination: func(context.Context) (continuous.Destination, error) { return to, nil },
 		Record:      func(_ context.Context, s *messages.BackupStatus) error { b.recorded = s; return nil },
 		Source: func(ctx context.Context) (backup.Source, error) {
 			source, err := n.backupSource(ctx)
-			source.Header.Began = now().UnixMicro()
+			source.Header.Began = b.now().UnixMicro()
 			source.Snapshot = func(ctx context.Context, id messages.GroupID, after []uint64) (backup.Snapshot, error) {
 				if len(after) > 0 && b.logsCut.Swap(false) {
 					return nil, messages.Errorf(messages.Gone, "test", "", "the log was cut")

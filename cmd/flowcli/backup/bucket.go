@@ -33,8 +33,9 @@ func verifyBucket(ctx context.Context, env Env, address, identity string) (err e
 		return err
 	}
 	warnOfLostBlobs(env, v.Header)
-	if v.Stopped != "" {
-		env.Notef("warning: %s", v.Stopped)
+	stale := cmp.Or(v.Stopped, v.Stale)
+	if stale != "" {
+		env.Notef("warning: %s", stale)
 	}
 	gaps := []document.Object{}
 	for _, gap := range v.Gaps {
@@ -45,7 +46,8 @@ func verifyBucket(ctx context.Context, env Env, address, identity string) (err e
 	if env.Structured() {
 		return env.WriteDocument(document.Object{{Name: "address", Value: address}, {Name: "network_id", Value: v.Header.Network}, {Name: "name", Value: v.Header.Name}, {Name: "version", Value: v.Header.Version},
 			{Name: "from", Value: display.Clock(v.From.UnixMicro())}, {Name: "until", Value: display.Clock(v.Until.UnixMicro())}, {Name: "gaps", Value: gaps},
-			{Name: "objects", Value: v.Objects}, {Name: "calls", Value: v.Calls.Total}, {Name: "stored_objects", Value: v.Stored}, {Name: "lost_blobs", Value: v.Header.LostBlobs}})
+			{Name: "objects", Value: v.Objects}, {Name: "calls", Value: v.Calls.Total}, {Name: "stored_objects", Value: v.Stored}, {Name: "lost_blobs", Value: v.Header.LostBlobs},
+			{Name: "stale", Value: document.OrNull(stale)}})
 	}
 	_, err = fmt.Fprintf(env.Stdout(), "%s is valid: network %s from %s to %s, %s, %s\n", address, v.Header.Name, v.From.UTC().Format(time.RFC3339), v.Until.UTC().Format(time.RFC3339),
 		display.Counted(int64(v.Objects), "object"), display.Counted(v.Calls.Total, "call"))

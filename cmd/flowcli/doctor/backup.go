@@ -28,6 +28,8 @@ func examineBackup(s *messages.BackupStatus, now time.Time) []Finding {
 		f.State, f.Fix = Fail, "a large base backup or blob can take this long; otherwise check the link to the bucket"
 	case s.Position == 0 && s.Problem == "":
 		f.State, f.Fix = Warn, "wait until it is stored"
+	case s.LostBlobs > 0 && s.Problem == "":
+		f.State, f.Fix = Warn, "everything else can be restored; if you repair the blobs, the next base backup includes them"
 	}
 	if s.GapFrom > 0 && (s.GapUntil == 0 || now.Sub(time.UnixMicro(s.GapUntil)) < recentGap) {
 		return []Finding{f, {"backup", Warn, netinfo.GapText(s.GapFrom, s.GapUntil), "the network closes a gap automatically; it follows a long outage of the bucket, deleted objects, or added partitions"}}

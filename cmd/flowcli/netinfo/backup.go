@@ -27,8 +27,12 @@ func BackupText(s *messages.BackupStatus) string {
 		return fmt.Sprintf("failing, %v behind", BackupLag(s))
 	case s.Position == 0:
 		return "writing the first base backup"
+	case s.State == messages.BackupStarting && (s.GapFrom == 0 || s.GapUntil > 0):
+		return fmt.Sprintf("checking the bucket, %v behind", BackupLag(s))
 	case s.State == messages.BackupStarting:
 		return fmt.Sprintf("writing a new base backup, %v behind", BackupLag(s))
+	case s.LostBlobs > 0:
+		return fmt.Sprintf("%v behind, without %s", BackupLag(s), display.Counted(s.LostBlobs, "lost blob"))
 	}
 	return fmt.Sprintf("%v behind", BackupLag(s))
 }
@@ -49,5 +53,6 @@ func BackupDocument(s *messages.BackupStatus) any {
 	}
 	return document.Object{{Name: "to", Value: s.To}, {Name: "state", Value: s.State}, {Name: "position", Value: document.OrNull(display.Clock(s.Position))}, {Name: "lag", Value: s.Lag},
 		{Name: "problem", Value: document.OrNull(s.Problem)}, {Name: "base_at", Value: document.OrNull(display.Clock(s.BaseAt))}, {Name: "gap_from", Value: document.OrNull(display.Clock(s.GapFrom))},
-		{Name: "gap_until", Value: document.OrNull(display.Clock(s.GapUntil))}, {Name: "superseded_by", Value: document.OrNull(s.SupersededBy)}}
+		{Name: "gap_until", Value: document.OrNull(display.Clock(s.GapUntil))}, {Name: "superseded_by", Value: document.OrNull(s.SupersededBy)},
+		{Name: "checked_at", Value: document.OrNull(display.Clock(s.CheckedAt))}, {Name: "lost_blobs", Value: s.LostBlobs}}
 }

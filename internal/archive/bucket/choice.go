@@ -96,6 +96,9 @@ func Choose(ctx context.Context, store blob.Archive, by time.Time) (Folder, erro
 			if _, c.last, err = f.EndFrom(ctx, max(Latest(bases, time.Time{}).Number, 1)); err != nil {
 				return f, err
 			}
+			if claim, found := f.KeptClaim(ctx, f.Name()); found {
+				c.last = claim
+			}
 		}
 		if c.last.Kind == KindClaim {
 			successors[c.last.Network] = c.last.Successor

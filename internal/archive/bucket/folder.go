@@ -30,6 +30,9 @@ type Folder struct {
 // FolderOf returns the folder to which a network writes.
 func FolderOf(store blob.Archive, network string) Folder { return Folder{store, network + "/"} }
 
+// Name returns the folder's name, which is its network's ID. It is empty if the store is the folder.
+func (f Folder) Name() string { return strings.TrimSuffix(f.Prefix, "/") }
+
 // Base names a base backup.
 type Base struct {
 	// Number is the first object of the log that a restore applies to the base. It is 0 for no base.
@@ -104,8 +107,15 @@ func (f Folder) Blobs(ctx context.Context, hash []byte, visit func(Blob)) error 
 	})
 }
 
+// scan lists the keys after a given one. Some stores include the key at which a page starts, as SeaweedFS
+// does with versioning.
 func (f Folder) scan(ctx context.Context, prefix, after string, visit func(key string) bool) error {
-	return storeError("list", f.Prefix+prefix, f.Store.Scan(ctx, f.Prefix+prefix, after, visit))
+	var previous string
+	return storeError("list", f.Prefix+prefix, f.Store.Scan(ctx, f.Prefix+prefix, after, func(key string) bool {
+		repeated := key <= after || key == previous
+		previous = key
+		return repeated || visit(key)
+	}))
 }
 
 // Delete deletes an object.

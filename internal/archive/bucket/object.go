@@ -30,6 +30,7 @@ const (
 	KindStart   Kind = "start"   // the entries before its position are lacking, so a restore needs a later base
 	KindClaim   Kind = "claim"   // another network has replaced this one
 	KindStop    Kind = "stop"    // the network no longer writes to this address
+	KindAlive   Kind = "alive"   // the log was complete at this time
 )
 
 // Header is the part of an object that is not encrypted. Servers have no private key, so it holds all
@@ -52,9 +53,15 @@ type Header struct {
 	Successor  string   `json:"successor,omitempty"` // a claim's network ID
 	Moved      bool     `json:"moved,omitempty"`     // a stop's backup continues elsewhere
 	Recipients []string `json:"recipients,omitempty"`
+	// Heartbeat is set if the object's writer also writes heartbeats. Releases before 0.4.0 do not.
+	Heartbeat bool `json:"heartbeat,omitempty"`
+	// Last is, in a heartbeat, the number of the log's last object.
+	Last uint64 `json:"last,omitempty"`
+	// LostBlobs is set in a base, as in archive.Header.
+	LostBlobs int `json:"lost_blobs,omitempty"`
 	// BlobCount is the number of Blobs, which follow the header's line.
 	BlobCount int `json:"blobs,omitempty"`
-	// Blobs are those that a base needs.
+	// Blobs are those that a base or a segment needs. Before release 0.4.0, segments listed none.
 	Blobs []blob.Hash `json:"-"`
 }
 

@@ -69,36 +69,11 @@ func (f Folder) Reach(ctx context.Context, base Base) (int64, error) {
 
 func (f Folder) period(ctx context.Context, base, next Base) (Period, error) {
 	p := Period{Key: f.BaseKey(base), Network: strings.TrimSuffix(f.Prefix, "/"), From: base.Time}
-	first, err := f.Header(ctx, p.Key)
-	if Unusable(err) {
-		p.Problem = err
-		return p, nil
-	} else if err != nil {
-		return p, err
+	first, plan, err := f.planBase(ctx, base, next.Number)
+	if first.Kind == "" {
+		p.Problem = plan.Problem
+	} else {
+		p.Network, p.Recipients, p.Until = first.Network, first.Recipients, max(base.Time, plan.End.Time)
 	}
-	p.Network, p.Recipients, p.Until = first.Network, first.Recipients, base.Time
-	numbers, err := f.Log(ctx, base.Number, next.Number)
-	if err != nil {
-		return p, err
-	}
-	end := base.Number // the first object that cannot be applied
-	for ; len(numbers) > 0 && numbers[0] == end; numbers = numbers[1:] {
-		end++
-	}
-	for end > base.Number {
-		switch h, err := f.Header(ctx, f.LogKey(end-1)); {
-		case Unusable(err) || h.Kind == KindClaim:
-			end--
-		case err != nil:
-			return p, err
-		case h.Start >= base.Number:
-			end = min(h.Start, end-1)
-		case !h.Generation.Matches(first.Generation):
-			return p, nil
-		default:
-			p.Until = max(p.Until, h.Time)
-			return p, nil
-		}
-	}
-	return p, nil
+	return p, err
 }

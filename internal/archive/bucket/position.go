@@ -36,10 +36,7 @@ func (f Folder) stopKey() string { return f.Prefix + "stopped" }
 // MarkStopped records that the network has turned off its backup, or moved it to another address.
 // Otherwise a reader could not distinguish the folder from that of an idle network.
 func (f Folder) MarkStopped(ctx context.Context, at time.Time, moved bool) error {
-	if err := f.Delete(ctx, f.stopKey()); err != nil && !Unusable(err) {
-		return err
-	}
-	return f.createHeader(ctx, f.stopKey(), Header{Kind: KindStop, Time: at.UnixMicro(), Moved: moved})
+	return f.recreateHeader(ctx, f.stopKey(), Header{Kind: KindStop, Time: at.UnixMicro(), Moved: moved})
 }
 
 // Stopped returns the folder's stop, given the time of its last object. The header is empty if the

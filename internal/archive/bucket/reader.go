@@ -34,6 +34,15 @@ func (f Folder) Header(ctx context.Context, key string) (Header, error) {
 	return f.Read(ctx, key, nil, nil)
 }
 
+// optionalHeader returns an empty header for an object that is missing or damaged.
+func (f Folder) optionalHeader(ctx context.Context, key string) (Header, error) {
+	h, err := f.Header(ctx, key)
+	if Unusable(err) {
+		return Header{}, nil
+	}
+	return h, err
+}
+
 // Read passes an object's decrypted content to use, unless the object is a start or a claim. The error
 // is of kind NotFound for a missing object, Invalid for a damaged one, Denied for a wrong key, and
 // Unavailable if the store fails.

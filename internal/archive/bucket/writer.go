@@ -77,6 +77,13 @@ func (f Folder) createHeader(ctx context.Context, key string, h Header) error {
 	return storeError("write", key, f.Store.Create(ctx, key, bytes.NewReader(header)))
 }
 
+func (f Folder) recreateHeader(ctx context.Context, key string, h Header) error {
+	if err := f.Delete(ctx, key); err != nil && !Unusable(err) {
+		return err
+	}
+	return f.createHeader(ctx, key, h)
+}
+
 // PutBlob stores a copy of a blob, unless that copy exists. It returns blob.ErrMismatch if the data is
 // damaged.
 func (f Folder) PutBlob(ctx context.Context, number uint64, recipients Recipients, r messages.Reference, data io.Reader) error {

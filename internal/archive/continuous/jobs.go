@@ -16,7 +16,6 @@ import (
 type outcome struct {
 	base       bucket.Base       // empty if the job pruned
 	generation bucket.Generation // of the base
-	incomplete bucket.Base       // set if the job found that the latest base has lost a blob
 	err        error
 }
 
@@ -28,32 +27,24 @@ func (w *Writer) startJob(ctx context.Context, to Destination) {
 	switch {
 	case w.job != nil || now.Before(w.retryAt):
 		return
-	case !w.restorable() || w.last.Time-w.base.Time >= baseInterval.Microseconds():
+	case !w.restorable() || w.last.Time-w.base.Time >= baseInterval.Microseconds() || w.base.Time-now.UnixMicro() >= baseInterval.Microseconds():
 		w.recent.clear()
 		base := bucket.Base{Number: w.next, Time: now.UnixMicro()}
 		go func() {
 			job <- outcome{base: base, generation: generation, err: w.writeBase(ctx, to, generation, base, latest)}
 		}()
-	case !now.Before(w.pruneAt):
-		go func() { job <- checkAndPrune(ctx, to.Folder, latest, now.Add(-to.Keep)) }()
+	case !now.Before(w.pruneAt) && w.proven():
+		go func() { job <- outcome{err: prune(ctx, to.Folder, now.Add(-to.Keep))} }()
 	default:
 		return
 	}
 	w.job = job
 }
 
-func checkAndPrune(ctx context.Context, f bucket.Folder, latest bucket.Base, since time.Time) outcome {
-	switch lacks, err := lacksBlobs(ctx, f, latest); {
-	case err != nil:
-		return outcome{err: err}
-	case lacks:
-		return outcome{incomplete: latest}
-	}
-	return outcome{err: prune(ctx, f, since)}
-}
-
-// Wait waits until the running job, if any, has finished.
+// Wait waits until the running job and checks have finished.
 func (w *Writer) Wait() {
+	w.collectPlan(true)
+	w.collectBlobs(true)
 	if w.job != nil {
 		w.finish(<-w.job)
 	}
@@ -67,8 +58,7 @@ func (w *Writer) finish(done outcome) {
 	case done.err != nil:
 		w.jobError, w.retryAt = fmt.Errorf("cannot write a base backup: %w", done.err), w.Now().Add(retryDelay)
 	case done.base.Number == 0:
-		w.pruneAt, w.synced = w.Now().Add(pruneInterval), false // this also finds deleted objects
-		w.incomplete = done.incomplete
+		w.pruneAt = w.Now().Add(pruneInterval)
 	case done.generation != w.last.Generation: // the log does not continue this base
 		w.synced = false
 	default:
@@ -95,11 +85,8 @@ func (w *Writer) writeBase(ctx context.Context, to Destination, generation bucke
 	return to.Folder.Create(ctx, to.Folder.BaseKey(base), to.Recipients, func(object *bucket.Writer) error {
 		source.Sink = &sink{Destination: to, number: base.Number, has: func(h blob.Hash) bool { return stored[h] },
 			begin: func(h archive.Header, blobs []messages.Reference) error {
-				header := bucket.Header{Kind: bucket.KindBase, Network: h.Network, Former: h.Former, Generation: generation, Time: h.Began}
-				for _, r := range blobs {
-					header.Blobs = append(header.Blobs, r.Hash)
-				}
-				return object.Begin(header)
+				return object.Begin(bucket.Header{Kind: bucket.KindBase, Network: h.Network, Former: h.Former, Generation: generation, Time: h.Began,
+					Heartbeat: true, LostBlobs: h.LostBlobs, Blobs: hashes(blobs)})
 			}}
 		return backup.Write(ctx, source, nil, object)
 	})

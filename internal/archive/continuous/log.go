@@ -14,11 +14,7 @@ import (
 )
 
 // extendLog writes the next object of the log, if anything has changed.
-func (w *Writer) extendLog(ctx context.Context, to Destination) error {
-	source, err := w.Source(ctx)
-	if err != nil {
-		return err
-	}
+func (w *Writer) extendLog(ctx context.Context, to Destination, source backup.Source) error {
 	ends, err := source.LogEnds(ctx)
 	switch {
 	case err != nil:
@@ -31,9 +27,6 @@ func (w *Writer) extendLog(ctx context.Context, to Destination) error {
 			w.Logger.Warn("cannot continue the backup's log", "event", "backup_failed", "error", err)
 			err = w.restart(ctx, to.Folder, source.Header, ends)
 		}
-	}
-	if err == nil && w.restorable() {
-		w.status.Position = max(w.status.Position, source.Header.Began)
 	}
 	return err
 }
@@ -58,7 +51,7 @@ func (w *Writer) checkUnclaimed(ctx context.Context, f bucket.Folder) error {
 }
 
 func (w *Writer) header(kind bucket.Kind, h archive.Header, position []uint64) bucket.Header {
-	return bucket.Header{Kind: kind, Network: h.Network, Former: h.Former, Generation: w.last.Generation, Time: h.Began, Position: position, Start: w.last.Start, Base: w.base}
+	return bucket.Header{Kind: kind, Network: h.Network, Former: h.Former, Generation: w.last.Generation, Time: h.Began, Position: position, Start: w.last.Start, Base: w.base, Heartbeat: true}
 }
 
 // restart continues the log from the given ends. It is useless until a later base is stored.
@@ -82,8 +75,9 @@ func (w *Writer) writeSegment(ctx context.Context, to Destination, source backup
 	var written bucket.Header
 	err := to.Folder.Create(ctx, to.Folder.LogKey(w.next), to.Recipients, func(object *bucket.Writer) error {
 		source.Sink = &sink{Destination: to, number: w.next, has: w.recent.has, stored: w.recent.add,
-			begin: func(h archive.Header, _ []messages.Reference) error {
+			begin: func(h archive.Header, blobs []messages.Reference) error {
 				written = w.header(bucket.KindSegment, h, h.Whole)
+				written.Blobs = hashes(blobs)
 				return object.Begin(written)
 			}}
 		return backup.Write(ctx, source, after, object)

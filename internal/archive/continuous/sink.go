@@ -31,6 +31,13 @@ func (s *sink) Put(ctx context.Context, r messages.Reference, data io.Reader) er
 	return err
 }
 
+func hashes(blobs []messages.Reference) (all []blob.Hash) {
+	for _, r := range blobs {
+		all = append(all, r.Hash)
+	}
+	return all
+}
+
 // maxRecentBlobs limits the memory of recentBlobs. A blob that it has forgotten is uploaded again.
 const maxRecentBlobs = 1 << 16
 

@@ -23,8 +23,7 @@ const (
 	baseInterval   = 24 * time.Hour
 	pruneInterval  = time.Hour
 	recordInterval = time.Minute      // between records of the position in the model
-	retryDelay     = 15 * time.Second // after a base or pruning has failed
-	checkInterval  = 30 * time.Second // between checks that the latest base exists
+	retryDelay     = 15 * time.Second // after a base, a check or pruning has failed
 
 	maxLeaveAttempts = 20
 )
@@ -63,8 +62,12 @@ type Writer struct {
 	recent recentBlobs
 
 	folder     bucket.Folder // of the last step
-	checkedAt  time.Time     // when the base was last found
-	incomplete bucket.Base   // a base that has lost a blob
+	incomplete bucket.Base   // a base that a check has rejected
+
+	heartbeatAt         time.Time
+	reached             bool // the last plan reached its heartbeat
+	logCheck, blobCheck check
+	inventory           bucket.Inventory // only the running blobCheck uses it
 
 	job      chan outcome // nil if no job is running
 	jobError error
@@ -78,12 +81,21 @@ type Writer struct {
 // New returns a writer that continues from the recorded status.
 func New(c Config, recorded *messages.BackupStatus) *Writer {
 	w := &Writer{Config: c, status: proto.CloneOf(recorded)}
-	w.published.Store(proto.CloneOf(recorded))
+	if w.status.State == messages.BackupCurrent { // this writer has no proof yet
+		w.status.State = messages.BackupStarting
+	}
+	w.published.Store(proto.CloneOf(w.status))
 	return w
 }
 
-// Status returns the backup's progress, without its lag.
-func (w *Writer) Status() *messages.BackupStatus { return proto.CloneOf(w.published.Load()) }
+// Status returns the backup's progress, without its lag. A proof expires even while a step hangs.
+func (w *Writer) Status() *messages.BackupStatus {
+	s := proto.CloneOf(w.published.Load())
+	if s.State == messages.BackupCurrent && !bucket.Recent(s.CheckedAt, w.Now()) {
+		s.State, s.Problem = messages.BackupFailing, errUnproven.Error()
+	}
+	return s
+}
 
 // Run writes the backup until ctx is cancelled.
 func (w *Writer) Run(ctx context.Context) {
@@ -100,8 +112,11 @@ func (w *Writer) Step(ctx context.Context) {
 		w.finish(done)
 	default:
 	}
+	w.collectPlan(false)
+	w.collectBlobs(false)
 	err := w.write(ctx)
-	if errors.Is(err, bucket.ErrTaken) { // by an earlier leader, by a retried request or by a claim
+	// An earlier leader, a retried request or a claim can take a number. A check can reject the base.
+	if errors.Is(err, bucket.ErrTaken) || err == nil && !w.synced {
 		w.synced = false
 		err = w.write(ctx)
 	}
@@ -116,15 +131,26 @@ func (w *Writer) write(ctx context.Context) error {
 		return err
 	}
 	w.folder = to.Folder
-	if err := w.validate(ctx, to.Folder); err != nil {
+	if err := w.locate(ctx, to.Folder); err != nil {
 		return err
 	}
 	if w.last.Kind == bucket.KindClaim {
 		w.status.SupersededBy, w.unrecorded = w.last.Successor, true
 		return nil
 	}
-	if err := w.extendLog(ctx, to); err != nil {
+	source, err := w.Source(ctx)
+	if err != nil {
 		return err
+	}
+	if err := w.extendLog(ctx, to, source); err != nil {
+		return err
+	}
+	if err := w.prove(ctx, to, source.Header); err != nil || !w.synced {
+		return err
+	}
+	// The position goes back only if it came from a clock that was far ahead.
+	if s, h := w.status, source.Header; w.proven() && (h.Began > s.Position || !bucket.Recent(s.Position, h.Time())) {
+		s.Position = h.Began
 	}
 	w.startJob(ctx, to)
 	return nil
@@ -161,6 +187,7 @@ func (w *Writer) openGap(from int64) {
 // report updates the status after a step, and records it if that is due.
 func (w *Writer) report(ctx context.Context, err error) {
 	s := w.status
+	err = cmp.Or(err, w.doubt())
 	if w.synced && !w.restorable() && s.Position > 0 && (s.GapFrom == 0 || s.GapUntil > 0) && s.SupersededBy == "" {
 		w.openGap(s.Position)
 	}

@@ -95,7 +95,7 @@ func (f *fixture) wantCurrent() {
 }
 
 func TestDeletedObjectsAreReportedAndReplaced(t *testing.T) {
-	for deleted, delay := range map[string]time.Duration{"flow/": 0, "log/": 0, "log/000000000003": 0, "base/": checkInterval} {
+	for deleted, delay := range map[string]time.Duration{"flow/": 0, "log/": 0, "log/000000000003": 0, "base/": bucket.HeartbeatInterval, "log/000000000002": bucket.HeartbeatInterval} {
 		for name, entries := range map[string]uint64{"idle ": 0, "busy ": 1} {
 			t.Run(name+deleted, func(t *testing.T) {
 				f := newFixture(t)
@@ -103,6 +103,9 @@ func TestDeletedObjectsAreReportedAndReplaced(t *testing.T) {
 				f.server.Remove(deleted)
 				f.micros.Add(delay.Microseconds())
 				left := f.reach()
+				if delay > 0 {
+					f.steps(1, entries) // starts the check
+				}
 				f.steps(1, entries)
 				if s := f.Status(); s.State != messages.BackupStarting || s.Position != left || s.GapFrom != max(left, s.Since) {
 					t.Errorf("the bucket reached %d, and the status is %v", left, s)
@@ -143,5 +146,73 @@ func TestIntactBackupIsContinued(t *testing.T) {
 	}
 	if bases := f.server.Keys("/base/"); len(bases) != 1 || f.Status().GapFrom != 0 {
 		t.Errorf("the bases are %v, and the status is %v", bases, f.Status())
+	}
+}
+
+func (f *fixture) wantState(state, problem string) {
+	f.t.Helper()
+	if s := f.Status(); s.State != state || !strings.Contains(s.Problem, problem) {
+		f.t.Errorf("the status is %v, want %s with %q", s, state, problem)
+	}
+}
+
+// deny refuses the requests that match.
+func (f *fixture) deny(matches func(*http.Request) bool) {
+	f.server.SetOverride(func(r *http.Request) int {
+		if matches(r) {
+			return http.StatusForbidden
+		}
+		return 0
+	})
+}
+
+func TestBackupIsCurrentOnlyWithARecentProof(t *testing.T) {
+	f := newFixture(t)
+	f.wantCurrent()
+	f.Writer = New(f.Config, f.Status())
+	f.wantState(messages.BackupStarting, "")
+	f.wantCurrent()
+	position := f.Status().Position
+	f.micros.Add(bucket.MaxProofAge.Microseconds()) // as if a step hung
+	f.wantState(messages.BackupFailing, "three minutes")
+
+	// Writes succeed, but a restore could not list them.
+	f.deny(func(r *http.Request) bool { return r.URL.Query().Has("list-type") })
+	f.steps(2, 1)
+	if f.wantState(messages.BackupFailing, "cannot check the backup"); f.Status().Position != position {
+		t.Error("the position advanced without a proof, so no alert would fire")
+	}
+	f.server.SetOverride(nil)
+	f.micros.Add(retryDelay.Microseconds())
+	f.wantCurrent()
+}
+
+func TestRestrictivePoliciesKeepWorking(t *testing.T) {
+	for name, denied := range map[string]func(*http.Request) bool{
+		"only conditional writes": func(r *http.Request) bool { return r.Method == http.MethodPut && r.Header.Get("If-None-Match") == "" },
+		"only the folder": func(r *http.Request) bool {
+			return !strings.Contains(r.URL.Path+r.URL.Query().Get("prefix"), "flow/n/")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			f.deny(denied)
+			for range 2 {
+				f.micros.Add(time.Hour.Microseconds())
+				f.steps(3, 1)
+				f.wantState(messages.BackupCurrent, "")
+			}
+		})
+	}
+}
+
+func TestBackupFollowsACorrectedClock(t *testing.T) {
+	f, year := newFixture(t), 365*baseInterval.Microseconds()
+	for _, jump := range []int64{0, year, -year} {
+		f.micros.Add(jump)
+		f.steps(3, 1)
+		if s := f.Status(); s.State != messages.BackupCurrent || !bucket.Recent(s.Position, f.Now()) || !bucket.Recent(s.BaseAt, f.Now()) {
+			t.Errorf("after a jump of %d, the status is %v", jump, s)
+		}
 	}
 }

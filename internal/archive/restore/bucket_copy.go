@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,6 +40,8 @@ type progress struct {
 	Generation bucket.Generation // of the base
 	Written    int64             // the time of the last applied segment; it differs from Position only if clocks do
 	Until      int64             // the requested time of an interrupted restore
+
+	Heartbeats bool // the writer of the last applied object also writes heartbeats
 }
 
 // bucketCopy is a local copy of a network, which it builds from the objects in a bucket. Between objects,
@@ -56,10 +59,12 @@ type bucketCopy struct {
 	self *identity.Directory
 	b    *workspace
 
-	gap      bool          // the log cannot be applied until there is a new base
-	claim    bucket.Header // set once the copy has reached a claim
-	named    bucket.Base   // the latest base that the log names
-	warnings []string
+	gap       bool          // the log cannot be applied until there is a new base
+	claim     bucket.Header // set once the copy has reached a claim
+	named     bucket.Base   // the latest base that the log names
+	heartbeat bucket.Header // as it was before the log was last listed
+	lineage   lineage
+	warnings  []string
 }
 
 // start loads the latest base that started by the requested time.
@@ -108,7 +113,7 @@ func (c *bucketCopy) load(ctx context.Context, base bucket.Base) error {
 		}
 		return fresh.b.fit()
 	})
-	fresh.Generation = object.Generation
+	fresh.Generation, fresh.Heartbeats = object.Generation, object.Heartbeat
 	if err == nil && c.eager {
 		_, err = fresh.completeBlobs(ctx)
 	}
@@ -159,7 +164,10 @@ func (c *bucketCopy) until() int64 {
 
 // catchUp applies the log up to its end or the requested time. Where the log cannot be applied, it
 // continues with a later base if there is one.
-func (c *bucketCopy) catchUp(ctx context.Context) error {
+func (c *bucketCopy) catchUp(ctx context.Context) (err error) {
+	if c.heartbeat, err = c.folder.Heartbeat(ctx); err != nil {
+		return err
+	}
 	if err := c.validate(ctx); err != nil {
 		return err
 	}
@@ -189,14 +197,12 @@ func (c *bucketCopy) applyLog(ctx context.Context) error {
 	if c.gap || c.Position >= c.until() {
 		return nil
 	}
-	numbers, err := c.folder.Log(ctx, c.Next, math.MaxUint64)
+	plan, err := c.folder.Plan(ctx, c.applied())
 	if err != nil {
 		return err
 	}
-	for s, err := range c.segments(ctx, c.folder, numbers) {
+	for s, err := range c.segments(ctx, c.folder, plan.Log) {
 		switch {
-		case s.number != c.Next:
-			return bucket.Missing(c.folder.LogKey(c.Next))
 		case err != nil:
 			return err
 		case s.object.Kind == bucket.KindClaim:
@@ -210,7 +216,7 @@ func (c *bucketCopy) applyLog(ctx context.Context) error {
 			return err
 		}
 	}
-	return ctx.Err()
+	return cmp.Or(ctx.Err(), plan.Problem)
 }
 
 // apply applies the next segment.
@@ -239,7 +245,7 @@ func (c *bucketCopy) apply(ctx context.Context, s segment) error {
 		return err
 	}
 	c.Next, c.Position, c.named = c.Next+1, max(c.Position, s.header.Began), s.object.Base
-	c.Written = s.object.Time
+	c.Written, c.Heartbeats = s.object.Time, s.object.Heartbeat
 	return nil
 }
 
@@ -269,6 +275,8 @@ func (c *bucketCopy) checkEnd(ctx context.Context) error {
 		c.warnf("%v; an earlier base backup and the log have all of its data", bucket.Missing(c.folder.BaseKey(c.named)))
 	case c.gap:
 		c.warnf("the backup has a gap after %s, so later changes are not restored", bucket.Format(c.Position))
+	case c.truncated() && c.Position < c.until():
+		c.warnf("%s", c.truncation())
 	}
 	return nil
 }

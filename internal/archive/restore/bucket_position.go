@@ -9,10 +9,15 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
+// applied returns the position of the object that the copy applied last.
+func (c *bucketCopy) applied() bucket.Position {
+	return bucket.Position{Generation: c.Generation, Number: c.Next - 1, Time: cmp.Or(c.Written, c.Position)}
+}
+
 // validate checks that the bucket has the object that the copy applied last. Otherwise the copy's next
 // number means nothing there, so it loads the bucket's base, unless that would lose data.
 func (c *bucketCopy) validate(ctx context.Context) error {
-	held, err := c.folder.Holds(ctx, bucket.Position{Generation: c.Generation, Number: c.Next - 1, Time: cmp.Or(c.Written, c.Position)})
+	held, err := c.folder.Holds(ctx, c.applied())
 	if held || err != nil {
 		return err
 	}

@@ -26,6 +26,7 @@ type VerifiedRemote struct {
 	From, Until time.Time // the range of times that can be restored
 	Gaps        []Gap
 	Stopped     string // why the network no longer writes to this address, if it does not
+	Stale       string // why the backup may lack recent changes, if it may
 	Stored      int    // the number of objects that were read
 }
 
@@ -62,7 +63,7 @@ func (r Remote) Verify(ctx context.Context, logger *slog.Logger) (v VerifiedRemo
 	if err != nil {
 		return v, err
 	}
-	v = VerifiedRemote{Verified: Verified{Header: c.Header, As: c.b.latest()}, From: time.UnixMicro(a.bases[0].Time), Until: time.UnixMicro(c.Position), Gaps: a.gaps, Stopped: stop.Ending(), Stored: a.read}
+	v = VerifiedRemote{Verified: Verified{Header: c.Header, As: c.b.latest()}, From: time.UnixMicro(a.bases[0].Time), Until: time.UnixMicro(c.Position), Gaps: a.gaps, Stopped: stop.Ending(), Stale: c.staleness(ctx), Stored: a.read}
 	if v.Objects, err = c.b.show(func(messages.GroupID, kv.View) error { return nil }); err != nil {
 		return v, err
 	}

@@ -23,6 +23,9 @@ func (c *bucketCopy) claimLog(ctx context.Context, successor string) error {
 	f, network, first := c.folder, c.Header.Network, c.Next
 	for range maxClaims {
 		next, last, err := f.EndFrom(ctx, first)
+		if claim, found := f.KeptClaim(ctx, network); found {
+			last = claim
+		}
 		switch {
 		case err != nil:
 			return err
@@ -32,6 +35,7 @@ func (c *bucketCopy) claimLog(ctx context.Context, successor string) error {
 			}
 			first = next
 		case last.Successor == successor:
+			c.keepClaim(ctx, f, last)
 			return nil
 		case c.options.At.IsZero():
 			return errClaimed(last)
@@ -64,6 +68,7 @@ func (c *bucketCopy) claimAt(ctx context.Context, f bucket.Folder, number uint64
 	if err := f.Mark(ctx, number, claim); err != nil {
 		return err
 	}
+	c.keepClaim(ctx, f, claim)
 	if network != c.Header.Network {
 		c.warnf("this replaces network %s, which an earlier promotion created", network)
 	}
@@ -71,4 +76,10 @@ func (c *bucketCopy) claimAt(ctx context.Context, f bucket.Folder, number uint64
 		c.warnf("network %s does not back itself up to this address and may not pause itself, so make sure that it stays stopped", network)
 	}
 	return nil
+}
+
+func (c *bucketCopy) keepClaim(ctx context.Context, f bucket.Folder, claim bucket.Header) {
+	if err := f.KeepClaim(ctx, claim); err != nil {
+		c.warnf("%v; keep the folder of network %s for as long as its nodes could start again", err, claim.Network)
+	}
 }

@@ -65,6 +65,9 @@ type Recovered struct {
 // Recover creates a single-node network from the remains of a network that has permanently lost its
 // quorum.
 func Recover(o Survivors) (r Recovered, err error) {
+	if identity.HoldsRecovery(o.Dir) {
+		return resumeRecovery(o)
+	}
 	self, lock, err := identity.Hold(o.Dir)
 	if err != nil {
 		return r, err
@@ -73,7 +76,11 @@ func Recover(o Survivors) (r Recovered, err error) {
 	if o.Dir, err = resolveDir(o.Dir); err != nil {
 		return r, err
 	}
-	next, before := o.Dir+".recovering", o.Dir+".before"
+	next, before := o.Dir+"."+recoveringDir, o.Dir+"."+beforeDir
+	inPlace := !canReplace(o.Dir, next)
+	if inPlace {
+		next, before = filepath.Join(o.Dir, recoveringDir), filepath.Join(o.Dir, beforeDir)
+	}
 	if _, err := os.Stat(before); o.Do && err == nil {
 		return r, messages.Errorf(messages.Conflict, "recover", o.Dir, "%s already exists from an earlier recovery", before).WithHint("move or delete that directory")
 	}
@@ -99,8 +106,12 @@ func Recover(o Survivors) (r Recovered, err error) {
 	if err := copyKeys(append([]string{o.Dir}, o.With...), made); err != nil {
 		return r, err
 	}
+	if inPlace {
+		r.Before = before
+		return r, replaceContents(o.Dir, made)
+	}
 	if err := os.Rename(o.Dir, before); err != nil {
-		return r, fmt.Errorf("cannot rename the directory %s: %w. If the directory is a mount point, copy it elsewhere and recover the copy", o.Dir, err)
+		return r, fmt.Errorf("cannot rename the directory %s: %w. Copy it elsewhere and recover the copy", o.Dir, err)
 	}
 	r.Before = before
 	return r, errors.Join(os.Rename(made, o.Dir), syncDir(filepath.Dir(o.Dir)))

@@ -194,6 +194,7 @@ type StandbyStatus struct {
 	Position time.Time // the standby has everything that was acknowledged before this time
 	Waiting  bool      // the log has a gap, and the next base is not stored yet
 	Stopped  string    // why the network no longer writes to this address, if it does not
+	Stale    string    // why the standby may lack recent changes, if it may
 	Warnings []string  // since the last update
 }
 
@@ -209,6 +210,9 @@ func (s *Standby) Update(ctx context.Context) (StandbyStatus, error) {
 		stop, err = c.folder.Stopped(ctx, c.Position)
 	}
 	status := StandbyStatus{Network: c.Header.Name, Position: time.UnixMicro(c.Position), Waiting: c.gap, Stopped: stop.Ending(), Warnings: c.warnings}
+	if err == nil {
+		status.Stale = c.staleness(ctx)
+	}
 	c.warnings = nil
 	return status, err
 }
@@ -284,6 +288,13 @@ func (c *bucketCopy) completeAndClaim(ctx context.Context, successor string) (Lo
 	}
 	if _, err := c.complete(ctx); err != nil {
 		return LostBlobs{}, err
+	}
+	// Age never blocks a promotion, because a lost region is silent too.
+	switch stale := c.staleness(ctx); {
+	case c.lineage.descendant != "" && c.claim.Kind == "" && c.options.At.IsZero():
+		c.warnf("%s; this promotion lacks that network's changes, and does not pause it", stale)
+	case stale != "" && !c.truncated() && c.options.At.IsZero():
+		c.warnf("%s, so any later changes are not restored", stale)
 	}
 	if err := c.writeFile(successorFile, []byte(successor)); err != nil {
 		return LostBlobs{}, err

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -107,4 +108,10 @@ func (b *bucket) Folders(ctx context.Context) (names []string, err error) {
 		return true
 	})
 	return names, err
+}
+
+func (b *bucket) Parent() (_ blob.Archive, name string) {
+	parent := *b
+	parent.prefix, name = path.Split(strings.TrimSuffix(b.prefix, "/"))
+	return &parent, name
 }

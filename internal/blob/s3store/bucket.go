@@ -127,6 +127,8 @@ func describe(err error) error {
 		return err
 	case refused.ErrorCode() == "NoSuchKey" || refused.ErrorCode() == "InvalidRange":
 		return fs.ErrNotExist
+	case refused.ErrorCode() == "NoSuchBucket":
+		return fmt.Errorf("%w: %s", blob.ErrNoBucket, refused.ErrorMessage())
 	case refused.ErrorCode() == "PreconditionFailed":
 		return fs.ErrExist
 	case refused.ErrorCode() == "PermanentRedirect":

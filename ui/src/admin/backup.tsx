@@ -37,6 +37,7 @@ export function Backup({ backup }: { backup: BackupStatus }) {
         </table>
       </div>
       {backup.problem && <p><Text className="bad">{backup.problem}</Text></p>}
+      {backup.lostBlobs && <p className="warn">Lost blobs that the backup lacks: {backup.lostBlobs}</p>}
       {backup.gapFrom && (
         <p className="warn">
           Times between <Time at={backup.gapFrom} /> and <Time at={backup.gapUntil} none="the next base backup" /> cannot be restored.

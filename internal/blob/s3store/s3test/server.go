@@ -39,6 +39,7 @@ type Server struct {
 	changes  int
 	override Override
 	cuts     int
+	overlap  bool
 }
 
 // Override sees each request first. If it returns a status other than 0, the request fails with it.
@@ -80,6 +81,26 @@ func (s *Server) CutDownloads(count int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.cuts = count
+}
+
+// OverlapListings makes each page of a listing include the key after which it should start, as some
+// stores do.
+func (s *Server) OverlapListings() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.overlap = true
+}
+
+// Snapshot returns a function that takes the bucket back to its current contents.
+func (s *Server) Snapshot() (rollBack func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	saved := maps.Clone(s.objects)
+	return func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.objects = maps.Clone(saved)
+	}
 }
 
 func (s *Server) takeCut() bool {
@@ -221,7 +242,7 @@ func (s *Server) list(query url.Values) (int, []byte) {
 			if folder, _, nested := strings.Cut(rest, "/"); nested && query.Has("delimiter") {
 				key = prefix + folder + "/"
 			}
-			if key > after {
+			if key > after || s.overlap && key == after {
 				keys = append(keys, key)
 			}
 		}
