@@ -30,7 +30,7 @@ func (s *Service) Audit(ctx context.Context, group messages.GroupID, records []*
 	if err != nil {
 		return blob.Audit{Unchecked: len(records)}
 	}
-	a := &auditor{Service: s, peers: s.session(ctx), t: t, group: group}
+	a := &auditor{Service: s, peers: s.session(withBucketLoss(ctx)), t: t, group: group}
 	defer a.peers.Close()
 	var files []*messages.BlobRecord
 	folders := map[objectFolder][]*messages.BlobRecord{}
@@ -96,7 +96,7 @@ func (a *auditor) withoutObjects(records []*messages.BlobRecord) []*messages.Blo
 	if err == nil {
 		err = bucket.List(a.peers.ctx, keyPrefix(folder), func(key string) { listed[key] = true })
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, blob.ErrNoBucket) {
 		a.result.Unchecked += len(records)
 		return nil
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"strings"
 
 	"github.com/google/uuid"
@@ -131,7 +130,7 @@ func (s *Service) fromObject(peers *session, t Topology, r messages.Reference, p
 	key := objectKey(p, r.Hash[:])
 	b, err := s.bucket(peers.ctx, t, p)
 	if err == nil {
-		if peers.object, err = b.Get(peers.ctx, key, int64(offset), int64(r.Size)); errors.Is(err, fs.ErrNotExist) {
+		if peers.object, err = b.Get(peers.ctx, key, int64(offset), int64(r.Size)); objectIsGone(peers.ctx, err) {
 			return lost(r)
 		}
 	}

@@ -23,12 +23,16 @@ type memoryBucket struct {
 	objects    map[string]string
 	uploads    int
 	down       bool
+	deleted    bool
 	beforeList func() // called once
 }
 
 func (b *memoryBucket) do(f func()) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.deleted {
+		return blob.ErrNoBucket
+	}
 	if b.down {
 		return errors.New("connection refused")
 	}
@@ -261,5 +265,25 @@ func TestDamagedObjectIsRejectedAndReplaced(t *testing.T) {
 		w.write("b", "data")
 		w.maintain()
 		w.wantObjects("net/1 data", "net/2 data")
+	})
+}
+
+func TestDeletedBucketIsALossOnlyForAuditsAndBackups(t *testing.T) {
+	withS3(t, "a b c", func(w *world) {
+		gone := w.write("b", "lost")
+		w.clearCaches()
+		cached := w.write("b", "cached")
+		w.s3.deleted = true
+		w.wantAudit("a", w.records(), "1 2 0")
+		s, ctx := w.nodes["a"].Service, w.t.Context()
+		if _, err := s.OpenVerified(ctx, 1, gone); !errors.Is(err, messages.Unavailable) {
+			t.Errorf("a call got %v", err)
+		}
+		if _, err := (ForBackup{s}).OpenVerified(ctx, 1, gone); !errors.Is(err, messages.Gone) {
+			t.Errorf("a backup got %v", err)
+		}
+		data, err := ForBackup{s}.OpenVerified(ctx, 1, cached)
+		w.must(err)
+		data.Close()
 	})
 }

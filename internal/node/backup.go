@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/archive/backup"
 	"github.com/elasticcode/flow/internal/kv"
@@ -39,7 +40,7 @@ func (n *Node) backupSource(ctx context.Context) (backup.Source, error) {
 		h, err := n.latestHeader(ctx)
 		return h.Groups, err
 	}
-	return backup.Source{Header: header, Keys: n.keys.All, ReadIndex: n.router.ReadIndex, Groups: groups, Snapshot: n.snapshotOf, Blobs: n.blobs}, err
+	return backup.Source{Header: header, Keys: n.keys.All, ReadIndex: n.router.ReadIndex, Groups: groups, Snapshot: n.snapshotOf, Blobs: blobs.ForBackup{Service: n.blobs}}, err
 }
 
 // latestHeader returns archiveHeader once this node's model has all committed changes.
