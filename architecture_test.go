@@ -98,6 +98,11 @@ func rules() map[string][]string {
 		r[s] = slices.Concat(vocabulary, concurrency, pure, []string{"internal/fault/buggify", "internal/blob"})
 	}
 	r["internal/blob"] = vocabulary
+	// The meta group stores clock gaps as a partition does.
+	r["internal/partition/state/gap"] = slices.Concat(vocabulary, []string{"internal/partition"})
+	for _, user := range []string{"internal/model", "internal/partition", "internal/node"} {
+		r[user] = slices.Concat(r[user], []string{"internal/partition/state/gap"})
+	}
 	// flowcli finds and runs code on the user's machine by the same rules as a node.
 	r["cmd/flowcli"] = append(r["cmd/flowcli"], "internal/source", "internal/worker")
 	r["cluster"] = append(r["cluster"], "internal/discovery")

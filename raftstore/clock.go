@@ -99,6 +99,21 @@ func (l *logTime) stamp() int64 {
 	return l.read(true)
 }
 
+// lead returns the microseconds by which a timestamp is ahead of the clock, or 0 if that is at most
+// farAhead. If the other nodes show that this node's clock is behind, it uses their time.
+func (l *logTime) lead(stamp int64) int64 {
+	lead := time.UnixMicro(stamp).Sub(l.clock.Now())
+	if lead > farAhead && l.others != nil {
+		if by, known := l.others(false); known && by < -maxClockJump {
+			lead += by
+		}
+	}
+	if lead <= farAhead {
+		return 0
+	}
+	return lead.Microseconds()
+}
+
 // read returns the log's current time. The value becomes binding only if it is stamped on an entry,
 // because the clock may still turn out to be wrong.
 func (l *logTime) read(stamped bool) int64 {

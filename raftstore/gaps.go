@@ -34,7 +34,7 @@ func (w *witness) measured() (entry int64, passed time.Duration) {
 }
 
 // newEntry returns an entry with the next timestamp. If the timestamp has advanced more than the
-// monotonic clock, the entry starts with a ClockGap.
+// monotonic clock, or is far ahead of the system clock, the entry starts with a ClockGap.
 func (g *Group) newEntry(stop <-chan struct{}) (messages.Entry, error) {
 	if g.recordsGaps == nil {
 		return messages.Entry{Time: g.time.stamp()}, nil
@@ -46,6 +46,10 @@ func (g *Group) newEntry(stop <-chan struct{}) (messages.Entry, error) {
 	e := messages.Entry{Time: g.time.stamp()}
 	length := e.Time - since - passed.Microseconds()
 	if length <= maxClockJump.Microseconds() {
+		length = 0
+	}
+	ahead := g.time.lead(e.Time)
+	if length == 0 && ahead == 0 {
 		return e, nil
 	}
 	records := false
@@ -61,7 +65,7 @@ func (g *Group) newEntry(stop <-chan struct{}) (messages.Entry, error) {
 		g.logger.Info("the log's time jumped forward after a restart or a clock change; stored data does not age during this gap",
 			"event", "clock_gap", "gap", (time.Duration(length) * time.Microsecond).Round(time.Second))
 	}
-	c, err := messages.NewCommand(&messages.ClockGap{Since: since, Length: length})
+	c, err := messages.NewCommand(&messages.ClockGap{Since: since, Length: length, Ahead: ahead})
 	e.Commands = []messages.Command{c}
 	return e, err
 }

@@ -95,3 +95,29 @@ func TestNewLeaderDiscardsUncommittedTimestamps(t *testing.T) {
 		equal(t, "lead of the log's time", g.Ahead(), 0)
 	})
 }
+
+func TestEntryReportsItsLeadUnlessThisClockIsTheWrongOne(t *testing.T) {
+	for name, c := range map[string]struct{ back, offset, want time.Duration }{
+		"small correction": {farAhead, 0, 0},
+		"large correction": {time.Hour, 0, time.Hour},
+		"behind the peers": {time.Hour, -time.Hour, 0},
+	} {
+		subtest(t, name, func(t *testing.T) {
+			f, wall := newFixture(t), new(set)
+			f.parts.Now, f.replica.RecordsGaps = wall.now, func(kv.View) bool { return true }
+			f.parts.Clocks = func(bool) (time.Duration, bool) { return c.offset, c.offset != 0 }
+			g := f.leader("a")
+			g.time.stamp()
+			wall.by = -c.back
+			e, err := g.newEntry(nil)
+			must(t, err)
+			var ahead int64
+			for _, command := range e.Commands {
+				m, err := command.Decode()
+				must(t, err)
+				ahead = m.(*messages.ClockGap).Ahead
+			}
+			equal(t, "lead", ahead, c.want.Microseconds())
+		})
+	}
+}

@@ -114,7 +114,7 @@ func (c *change) checkToken(op string, o *messages.Object) *messages.Error {
 		return messages.Errorf(messages.NotFound, op, o.Name, "the token's user does not exist")
 	}
 	tokens := referring(c, reference{user.Kind, user.Id}, messages.Kind_KIND_TOKEN)
-	ended := slices.DeleteFunc(slices.Clone(tokens), func(t *messages.Object) bool { return t.GetToken().Ends == 0 || t.GetToken().Ends > c.now })
+	ended := slices.DeleteFunc(slices.Clone(tokens), func(t *messages.Object) bool { return t.GetToken().Ends == 0 || t.GetToken().Ends > c.wall() })
 	switch {
 	case len(o.GetToken().Hash) != 32:
 		return messages.Errorf(messages.Invalid, op, o.Name, "the token's hash has an invalid length of %d bytes", len(o.GetToken().Hash))
@@ -123,7 +123,9 @@ func (c *change) checkToken(op string, o *messages.Object) *messages.Error {
 			WithHint("list them with flowcli ls tokens and remove some with flowcli token revoke")
 	}
 	for _, token := range ended { // otherwise frequent logins would reach the token limit
-		c.remove(token)
+		if c.age(token.Created) >= token.GetToken().Ends-token.Created { // the clock may be wrong
+			c.remove(token)
+		}
 	}
 	o.Owner = user.Name
 	return nil

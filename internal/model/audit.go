@@ -112,7 +112,7 @@ func (c *change) trimAudit() {
 	}
 	var old [][]byte
 	for k, value := range c.Scan([]byte(audits), kv.PrefixEnd([]byte(audits))) {
-		if len(old) == maxAuditDrops || n-uint64(len(old)) <= maxAudited && c.now-decodeAudited(k, value).Time < auditMaxAge {
+		if len(old) == maxAuditDrops || n-uint64(len(old)) <= maxAudited && c.age(decodeAudited(k, value).Time) < auditMaxAge {
 			break
 		}
 		old = append(old, slices.Clone(k))

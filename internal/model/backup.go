@@ -86,7 +86,7 @@ func (c *change) resetBackup(n *messages.Network) {
 	before := recordedBackup(c)
 	switch {
 	case n.BackupTo != "":
-		c.Set([]byte(backupKey), encode(&messages.BackupStatus{To: n.BackupTo, Since: max(c.now, before.GetSince()+1)}))
+		c.Set([]byte(backupKey), encode(&messages.BackupStatus{To: n.BackupTo, Since: max(c.wall(), before.GetSince()+1)}))
 	case before != nil:
 		c.Delete([]byte(backupKey))
 	}
@@ -129,7 +129,8 @@ func (c *change) recordBackup(m *messages.RecordBackup) *messages.Error {
 	if s == nil || s.To != reported.GetTo() || s.Since != reported.GetSince() || s.SupersededBy != "" {
 		return nil
 	}
-	if reported.Position >= s.Position { // a repeated command can be older
+	corrected := c.wall() < c.now && s.Position > c.wall() // the position came from a wrong clock
+	if reported.Position >= s.Position || corrected {      // a repeated command can be older
 		s.Position, s.BaseAt, s.GapFrom, s.GapUntil = reported.Position, reported.BaseAt, reported.GapFrom, reported.GapUntil
 	}
 	s.SupersededBy = reported.SupersededBy

@@ -7,7 +7,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Keys, all below "m/". KIND is a word like "socket"; ids hold no slash.
+// Keys, all below "m/" except that of package gap. KIND is a word like "socket"; ids hold no slash.
 //
 //	m/o/ KIND / id                 an object
 //	m/n/ KIND / name               the id of the object with this name
@@ -44,6 +44,7 @@ import (
 //	m/view                         the index(8) of the last entry that changed the views of all nodes
 //	m/view/ id                     the index(8) of the last entry that changed only this node's view
 //	m/backup                       the status of the continuous backup, if there is one
+//	m/clock                        the index(8) of the last entry that was ahead of the wall clock, and by how much(8)
 //	m/s/ name                      a stored repository
 //	m/u/ name / hash               a commit of a stored repository
 const (

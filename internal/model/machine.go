@@ -80,6 +80,11 @@ func (c *change) apply(m proto.Message) (refusal *messages.Error, known bool) {
 	case *messages.Delivered:
 		c.acknowledged(m)
 		return nil, true
+	case *messages.ClockGap:
+		if RecordsGaps(c) {
+			c.clockGap(m)
+			return nil, true
+		}
 	}
 	handle, known := c.handler(m)
 	if !known {

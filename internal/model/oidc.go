@@ -98,7 +98,7 @@ func (c *change) recordLogin(m *messages.RecordLogin) *messages.Error {
 			return NoRole(settings)
 		}
 		verb, o = "add", &messages.Object{Id: m.Id, Name: c.freeUserName(m), Kind: messages.Kind_KIND_USER, Status: Ready, RequestedStatus: Ready, Enabled: true,
-			Spec: &messages.Object_User{User: &messages.User{Oidc: &messages.OIDCAccount{Issuer: m.Issuer, Subject: m.Subject, LastLogin: c.now}}}}
+			Spec: &messages.Object_User{User: &messages.User{Oidc: &messages.OIDCAccount{Issuer: m.Issuer, Subject: m.Subject, LastLogin: c.wall()}}}}
 		o.Owner = o.Name
 		if refusal := cmp.Or(checkName(op, o.Name), checkFree(c, op, o)); refusal != nil {
 			return refusal
@@ -111,14 +111,14 @@ func (c *change) recordLogin(m *messages.RecordLogin) *messages.Error {
 		return messages.Errorf(messages.Denied, op, "user "+o.Name, "the user is disabled").WithHint("ask an admin to enable the user")
 	}
 	u := o.GetUser()
-	if expiry := u.Oidc.LastLogin + OIDCTokenLife; expiry <= c.now { // a login must not revive expired tokens
-		u.NotBefore = max(u.NotBefore, expiry-1)
+	if expiry := u.Oidc.LastLogin + OIDCTokenLife; expiry <= c.wall() { // a login must not revive expired tokens
+		u.NotBefore = max(u.NotBefore, expiry-1+c.now-c.wall()) // a token's creation time is the log's
 	}
 	if len(roles) == 0 {
 		u.NotBefore = c.now
 	}
 	changesRoles := !slices.Equal(u.Roles, roles)
-	u.Roles, u.Email, u.Oidc.LastLogin = roles, m.Email, c.now
+	u.Roles, u.Email, u.Oidc.LastLogin = roles, m.Email, c.wall()
 	c.save(o)
 	c.reply.Object = o
 	if changesRoles {

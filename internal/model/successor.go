@@ -12,6 +12,7 @@ type Successor struct {
 	Founder  *messages.NodeInfo
 	Paused   bool  // the old network may still be doing the same work
 	BackupAt int64 // when the copy was made; 0 if it is not a backup
+	Since    int64 // the time of the copy's last entry, after which records have not aged; 0 if unknown
 	// Again resends all object configuration to the partitions, which may have lost it.
 	Again bool
 	// Emptied lists the partitions that continue without their data. They are configured again.
@@ -53,6 +54,9 @@ func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
 	}
 	if refusal := c.raiseLevel(&messages.RaiseFeatureLevel{Level: level}); refusal != nil {
 		return refusal
+	}
+	if s.Since > 0 && RecordsGaps(c) {
+		c.clockGap(&messages.ClockGap{Since: s.Since, Length: now - s.Since})
 	}
 	c.resetBackup(n)
 	c.place()

@@ -123,7 +123,9 @@ func (o *backupOpener) open(ctx context.Context, settings *messages.Network) (to
 		}
 		o.secret = value
 	}
-	return continuous.Destination{Folder: bucket.FolderOf(o.store, settings.NetworkId), Recipients: o.recipients, Keep: model.BackupKeep(settings)}, nil
+	keep := model.BackupKeep(settings)
+	keep += o.node.unmeasured(keep) // a clock that jumps must not delete the backups from before the jump
+	return continuous.Destination{Folder: bucket.FolderOf(o.store, settings.NetworkId), Recipients: o.recipients, Keep: keep}, nil
 }
 
 // checkBackup tests new settings.
@@ -153,7 +155,8 @@ func (n *Node) localBackupStatus() *messages.BackupStatus {
 			s = live
 		}
 	}
-	s.Lag = max(0, n.boundary.now().Sub(time.UnixMicro(cmp.Or(s.Position, s.Since))).Milliseconds())
+	// A position in the future came from a wrong clock, and must not hide a failing backup.
+	s.Lag = n.boundary.now().Sub(time.UnixMicro(cmp.Or(s.Position, s.Since))).Abs().Milliseconds()
 	return s
 }
 

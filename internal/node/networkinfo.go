@@ -104,6 +104,7 @@ func (n *Node) groupInfo(ctx context.Context, g group, name func(messages.NodeID
 	}
 	if r := n.replicas.get(id); r != nil {
 		info.Applied, info.LogAhead = r.Applied(), int64(max(r.Ahead(), 0).Seconds())
+		info.JumpedAt = r.jumpedAt()
 	}
 	if id == messages.Meta {
 		info.FeatureLevel, _ = see(n, model.FeatureLevel)

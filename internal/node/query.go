@@ -33,6 +33,10 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 		return nil, messages.Errorf(messages.NotLeader, "query partition", fmt.Sprint(q.GetGroup()), "this node does not store the requested data; try again, or use another node")
 	}
 	awaitItems(ctx, rep, q)
+	now := n.boundary.now()
+	if q.GetActivity() != nil {
+		now = rep.Now() // metrics are stored by the log's time, which can be ahead
+	}
 	response := &messages.QueryResponse{}
 	err := rep.View(func(view kv.View, applied uint64) error {
 		response.Index = applied
@@ -40,13 +44,12 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 			response.Sources = rep.reader.reports(view)
 			return nil
 		}
-		return n.answer(view, q, response)
+		return n.answer(view, q, response, now.UnixMicro())
 	})
 	return response, err
 }
 
-func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages.QueryResponse) error {
-	now := n.boundary.now().UnixMicro()
+func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages.QueryResponse, now int64) error {
 	switch q := request.GetQuery().(type) {
 	case *messages.QueryRequest_Call:
 		id := messages.CallIDFrom(q.Call.GetId())

@@ -81,6 +81,7 @@ func (r *replicas) openDue(id messages.GroupID, due *messages.Replica) error {
 	if id == messages.Meta {
 		c.Machine = r.told(id, posting{raftstore.OneByOne(model.Machine{Supports: r.node.info.GetFeatureLevel()}.Apply)})
 		c.Changed = r.node.changes.announce
+		c.RecordsGaps = model.RecordsGaps
 		return r.add(c, &metaObserver{node: r.node})
 	}
 	machine := &partition.Machine{Group: id, Supports: r.node.info.GetFeatureLevel()}

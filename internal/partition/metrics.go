@@ -93,6 +93,10 @@ func Busiest(view kv.View, q *messages.BusiestQuery) (ranked []*messages.RankedS
 
 // Activity returns what the health of sockets is derived from. It omits sockets that are idle.
 func Activity(view kv.View, q *messages.ActivityQuery, now int64) (all []*messages.SocketActivity) {
+	since := q.Since
+	if q.Minutes > 0 {
+		since = metric.Floor(now, metric.Minute) - (q.Minutes-1)*metric.Minute
+	}
 	var sockets []*socket.Socket
 	if len(q.Sockets) == 0 {
 		sockets = socket.States(view)
@@ -104,7 +108,7 @@ func Activity(view kv.View, q *messages.ActivityQuery, now int64) (all []*messag
 	}
 	for _, k := range sockets {
 		a := &messages.SocketActivity{Queued: backlog(k), Running: int64(k.Counts.Running), LastFailed: k.Metrics.LastFailed}
-		for row := range k.Metrics.Rows(view, k.Number, q.Since, math.MaxInt64) {
+		for row := range k.Metrics.Rows(view, k.Number, since, math.MaxInt64) {
 			a.Completed += int64(row.Completed() - row.Cancelled)
 			a.Failed += int64(row.Failed + row.Expired)
 		}

@@ -104,7 +104,7 @@ func (s *Service) health(ctx context.Context, op string, names []string) (all []
 	r, activity := s.newReader(), map[string]*messages.SocketActivity{}
 	since := metric.Floor(now(), metric.Minute) - (healthMinutes-1)*metric.Minute
 	err = sc.eachPartition(func(group messages.GroupID, ids []string) error {
-		q := &messages.ActivityQuery{Sockets: ids, Since: since}
+		q := &messages.ActivityQuery{Sockets: ids, Since: since, Minutes: healthMinutes}
 		response, err := r.ask(ctx, group, &messages.QueryRequest{Query: &messages.QueryRequest_Activity{Activity: q}})
 		for _, a := range response.GetActivity() {
 			activity[a.Socket] = a

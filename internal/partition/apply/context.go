@@ -43,6 +43,7 @@ type Context struct {
 	Tx    kv.Tx
 	Group messages.GroupID
 	Now   int64
+	Ahead int64 // how far Now is ahead of the wall clock after a jump; normally 0
 
 	// ReceivePlug delivers a plug's message within this partition, during the command that ended
 	// the call. The machine supplies it, because package calls cannot import package gates.

@@ -14,7 +14,7 @@ import (
 // enqueueRecorded is Enqueue for such a call. A keyed call that starts immediately is coalesced with
 // its neighbours, like a plain call.
 func enqueueRecorded(ctx *apply.Context, k *socket.Socket, id messages.CallID, e *messages.Enqueue, size uint64) (*messages.Reply, *messages.Error) {
-	delayed := dueAt(ctx, e.Delay, e.NotBefore) != 0
+	delayed := dueAt(ctx, e.Delay, startDate(ctx, e)) != 0
 	ids, refusal := checkKeys(ctx, k, delayed, e.Arguments)
 	if refusal != nil {
 		return nil, refusal
@@ -163,7 +163,7 @@ func admitBlock(ctx *apply.Context, k *socket.Socket, last uint64, e *messages.E
 	block := ctx.Recent.Calls.Block(ctx.Tx, last)
 	for i := range e.Arguments {
 		rec, args := block.Call(ctx.Tx, block.Range().First+uint64(i))
-		rec.NotBefore = dueAt(ctx, e.Delay, e.NotBefore)
+		rec.NotBefore = dueAt(ctx, e.Delay, logTimeAt(ctx, e.NotBefore))
 		if len(ids) > 0 {
 			rec.Scope, rec.MailboxKey = ids[i].Scope, ids[i].Name
 		}

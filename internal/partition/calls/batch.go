@@ -42,7 +42,7 @@ func EnqueueBatch(ctx *apply.Context, e *messages.EnqueueBatch) (*messages.Reply
 	if refusal == nil {
 		refusal = values.CheckPresent(ctx, OpRun, k.String, refs)
 	}
-	delayed := dueAt(ctx, e.Delay, e.NotBefore) != 0
+	delayed := dueAt(ctx, e.Delay, logTimeAt(ctx, e.NotBefore)) != 0
 	var keys []keyed.ID
 	if refusal == nil {
 		keys, refusal = checkKeys(ctx, k, delayed, e.Arguments...)

@@ -32,7 +32,7 @@ func Enqueue(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *message
 	if refusal := neverFits(ctx, k, 1, size); refusal != nil {
 		return nil, refusal
 	}
-	if !k.Plain() || dueAt(ctx, e.Delay, e.NotBefore) != 0 {
+	if !k.Plain() || dueAt(ctx, e.Delay, startDate(ctx, e)) != 0 {
 		return enqueueRecorded(ctx, k, id, e, size)
 	}
 	p := ctx.Processor(k.Config.Processor)
@@ -152,7 +152,7 @@ func Accept(ctx *apply.Context, k *socket.Socket, id messages.CallID, e *message
 	rec := &call.Record{Call: &messages.Call{
 		Id: id.Bytes(), Socket: k.ID, Name: k.Config.Name, State: messages.CallState_RECEIVED,
 		Owner: e.Owner, Received: ctx.Now, Seq: ctx.Partition.Seq, Priority: e.Priority, Content: e.Content, Size: size,
-		Parent: e.Parent, Taskparent: e.Taskparent, Flowparent: e.Flowparent, Trace: e.Trace, NotBefore: dueAt(ctx, e.Delay, e.NotBefore),
+		Parent: e.Parent, Taskparent: e.Taskparent, Flowparent: e.Flowparent, Trace: e.Trace, NotBefore: dueAt(ctx, e.Delay, startDate(ctx, e)),
 		Policy: e.Policy,
 	}}
 	run := messages.CallIDFrom(e.Tracking)

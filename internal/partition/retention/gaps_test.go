@@ -72,3 +72,30 @@ func TestKeyFromAWrongClockDoesNotLockOutNewKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestStartDatesFollowACorrectedClock(t *testing.T) {
+	const ahead = 8 * day
+	for name, c := range map[string]struct {
+		level          uint32
+		leap, in, want time.Duration // want is the delay in the log's time
+	}{
+		"future date":            {messages.LevelWallClock, ahead, 8 * time.Hour, 7 * time.Hour},
+		"past date":              {messages.LevelWallClock, ahead, -time.Hour, 0},
+		"after the offset":       {messages.LevelWallClock, ahead, 80 * day, 72 * day},
+		"a clock that is behind": {messages.LevelWallClock, time.Hour, 8 * time.Hour, 0},
+		"earlier level":          {messages.LevelWallClock - 1, ahead, 8 * time.Hour, 0},
+	} {
+		w := NewWorld(t)
+		w.Do(&messages.SetFeatureLevel{Level: c.level})
+		w.Leap(c.leap)
+		one, batch := EnqueueOf("A", "one"), BatchOf("A", "batch", 2)
+		one.NotBefore = w.Now + (c.in - ahead).Microseconds()
+		batch.NotBefore = one.NotBefore
+		w.Entry(&messages.ClockGap{Since: w.Now, Ahead: ahead.Microseconds()}, one, batch)
+		for _, call := range []string{"one", "batch"} {
+			if got := max(w.Get(call).NotBefore-w.Now, 0); got != c.want.Microseconds() {
+				t.Errorf("%s: %s is delayed by %d µs, want %v", name, call, got, c.want)
+			}
+		}
+	}
+}

@@ -5,6 +5,7 @@ package gap
 import (
 	"encoding/binary"
 	"slices"
+	"time"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/kv"
@@ -14,7 +15,7 @@ import (
 // key stores the end and length of each gap. It is absent if there are none.
 const key = "R/g/"
 
-// Max limits the gaps that a partition stores.
+// Max limits the gaps that a group stores.
 const Max = 64
 
 // Gap is unmeasured time between two log entries. All times are in microseconds.
@@ -23,10 +24,10 @@ type Gap struct {
 	Length int64
 }
 
-// List has a partition's gaps, oldest first.
+// List has a group's gaps, oldest first.
 type List []Gap
 
-// Load reads a partition's gaps.
+// Load reads a group's gaps.
 func Load(view kv.View) (all List) {
 	value, _ := view.Get([]byte(key))
 	for r := (codec.Reader{What: "clock gaps", Rest: value}); r.More(); {
@@ -66,6 +67,30 @@ func (l List) After(t int64) (total int64) {
 		total += l[i].Length
 	}
 	return total
+}
+
+// minLength is the length of the shortest gap that is recorded.
+const minLength = time.Second
+
+// Unrecorded returns how much of a reported gap between two times must be added, which can be 0. A leader
+// reports the same gap in each entry until it has applied one of them.
+func (l List) Unrecorded(since, now, length int64) int64 {
+	if length = min(length, now-since) - l.After(since); length < minLength.Microseconds() {
+		return 0
+	}
+	return length
+}
+
+// JumpedAt returns the time just before the latest gaps that put a log ahead of the clock by the given
+// amount. It returns 0 if the gaps are too short for that, which suggests that the clock is behind.
+func (l List) JumpedAt(ahead int64) int64 {
+	const tolerance = 10 * time.Second // for the difference between the clocks of two leaders
+	for _, g := range slices.Backward(l) {
+		if ahead -= g.Length; ahead <= tolerance.Microseconds() {
+			return g.End - g.Length
+		}
+	}
+	return 0
 }
 
 // Due returns the log's time at which data from time t reaches an age, unless more gaps follow.

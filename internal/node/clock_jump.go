@@ -1,0 +1,28 @@
+package node
+
+import (
+	"slices"
+	"time"
+
+	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/state/gap"
+)
+
+// jumpedAt returns the time before the jump that left a replica's log ahead of the clock, or 0.
+func (r *replica) jumpedAt() (at int64) {
+	if ahead := r.Ahead(); ahead >= time.Minute {
+		_ = r.View(func(view kv.View, _ uint64) error { // fails only during shutdown
+			at = gap.Load(view).JumpedAt(ahead.Microseconds())
+			return nil
+		})
+	}
+	return at
+}
+
+// unmeasured returns the length of the clock gaps that ended in the period before now.
+func (n *Node) unmeasured(period time.Duration) time.Duration {
+	gaps, _ := see(n, gap.Load) // fails only during shutdown
+	now := n.boundary.now()
+	past := slices.DeleteFunc(gaps, func(g gap.Gap) bool { return g.End > now.UnixMicro() })
+	return time.Duration(past.After(now.Add(-period).UnixMicro())) * time.Microsecond
+}
