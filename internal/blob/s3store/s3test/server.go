@@ -39,6 +39,7 @@ type Server struct {
 	changes  int
 	override Override
 	cuts     int
+	pageSize int
 	overlap  bool
 }
 
@@ -50,7 +51,7 @@ func Down(*http.Request) int { return http.StatusServiceUnavailable }
 
 // Start starts a server. The caller must close it.
 func Start() *Server {
-	s := &Server{objects: map[string][]byte{}, uploads: map[string]map[int][]byte{}}
+	s := &Server{pageSize: pageSize, objects: map[string][]byte{}, uploads: map[string]map[int][]byte{}}
 	s.http = httptest.NewServer(http.HandlerFunc(s.serve))
 	return s
 }
@@ -84,11 +85,11 @@ func (s *Server) CutDownloads(count int) {
 }
 
 // OverlapListings makes each page of a listing include the key after which it should start, as some
-// stores do.
-func (s *Server) OverlapListings() {
+// stores do. It also sets the number of keys in a page.
+func (s *Server) OverlapListings(pageSize int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.overlap = true
+	s.overlap, s.pageSize = true, pageSize
 }
 
 // Snapshot returns a function that takes the bucket back to its current contents.
@@ -255,7 +256,7 @@ func (s *Server) list(query url.Values) (int, []byte) {
 		} else {
 			fmt.Fprintf(&page, "<Contents><Key>%s</Key></Contents>", escape(key))
 		}
-		if i+1 == pageSize {
+		if i+1 == s.pageSize {
 			fmt.Fprintf(&page, "<IsTruncated>true</IsTruncated><NextContinuationToken>%s</NextContinuationToken>", escape(key))
 			break
 		}
