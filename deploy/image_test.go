@@ -60,6 +60,9 @@ func TestManifestsBuild(t *testing.T) {
 	if err != nil {
 		t.Skip("SKIPPED: there is no kubectl")
 	}
+	if out, err := exec.Command(kubectl, "kustomize", "kubernetes-restricted").CombinedOutput(); err != nil || !strings.Contains(string(out), "RuntimeDefault") {
+		t.Errorf("the overlay: %v:\n%s", err, out)
+	}
 	out, err := exec.Command(kubectl, "kustomize", "kubernetes").CombinedOutput()
 	if err != nil || strings.Count(string(out), "\nkind: ") != 4 || !strings.Contains(string(out), "image: registry.example.org/flow:latest") {
 		t.Errorf("%v:\n%s", err, out)

@@ -20,6 +20,15 @@ func TestInvalidValuesAreRejected(t *testing.T) {
 		"servers.storage=20GB":                                "/servers/storage",
 		"pools.gpu.cpus=0.5":                                  "/pools/gpu/cpus",
 		"pools.gpu.stopGraceSeconds=3601":                     "/pools/gpu/stopGraceSeconds",
+		"servers.partitions=65":                               "65 (limit 64)",
+		"servers.storage=0":                                   "positive size",
+		"hosts={flow.test:7460}":                              "/hosts/0",
+		"pools.gpu.cpus=5000":                                 "5000 (limit 4096)",
+		"pools.gpu.resources.GPU=1":                           "lowercase letters",
+		"pools.gpu.limits.memory=1Gi":                         "below the pod's request (4096Mi)",
+		"helpers.resources.limits.cpu=10m":                    "below the pod's request (50m)",
+		"pools.gpu.resources.gpu=0":                           "at least 1",
+		"pools.gpu.resources.cpu=1":                           "reserved",
 		"servers.zones={a,a}":                                 "/servers/zones",
 		"pools.gpu.minReplicas=3,pools.gpu.maxReplicas=2":     "above maxReplicas",
 		"servers.serviceAccount.annotations.role=x":           "requires servers.serviceAccount.create",
@@ -90,4 +99,35 @@ func TestReleaseThatJoinsByURLRunsOnlyItsPools(t *testing.T) {
 	r.upgrade()
 	r.await("server", 3, "v1")
 	r.refuses("cannot set joinURL", "joinURL=https://flow.test/flow")
+}
+
+func TestEveryPodHasRequestsAndAPriorityClass(t *testing.T) {
+	r := newRelease(t, "restricted")
+	out, err := r.tryHelm("template", "flow", chart, "--set-json", "image.tag=20300101", "--set", threeZones+",pools.default.maxReplicas=3,priorityClassName=usual,servers.priorityClassName=high")
+	r.must(err)
+	pods := slices.DeleteFunc(strings.Split(out, "\n---"), func(o string) bool { return !strings.Contains(o, " containers:") })
+	if len(pods) != 7 {
+		t.Errorf("got %d pod templates, want three servers, a pool, two Jobs and scale-in", len(pods))
+	}
+	for _, pod := range pods {
+		want := []string{"requests", `"flow:20300101"`, `priorityClassName: "usual"`}
+		if strings.Contains(pod, "kind: StatefulSet") {
+			want = append(want[:2], `priorityClassName: "high"`, `.svc"`)
+		}
+		for _, text := range want {
+			if !strings.Contains(pod, text) {
+				t.Errorf("%s is missing from %s", text, pod)
+			}
+		}
+	}
+}
+
+func TestUpgradeKeepsAQuorumUnlessThatIsOverridden(t *testing.T) {
+	r := newRelease(t, "restricted")
+	r.upgrade()
+	r.refuses("only 1 of the 3 servers", "servers.replicas=1")
+	r.upgrade("servers.replicas=2")
+	r.refuses("only 1 of the 2 servers", "servers.replicas=1")
+	r.upgrade("servers.replicas=1", "servers.allowQuorumLoss=true")
+	r.upgrade()
 }

@@ -11,6 +11,14 @@ image:
 hosts: []
 clusterDomain: cluster.local
 
+# The PriorityClass of all pods. The servers and each pool can override it.
+priorityClassName: ""
+
+# The pods that run the chart's Jobs and scripts. Add limits if a ResourceQuota requires them.
+helpers:
+  resources:
+    requests: {cpu: 50m, memory: 64Mi}
+
 # The URL of an existing network, such as https://flow.example.com/flow. If it is set, the release
 # has no servers, and its pools join that network. You must then create the Secrets yourself.
 joinURL: ""
@@ -18,6 +26,9 @@ joinURL: ""
 servers:
   # The number of servers if no zones are listed.
   replicas: 3
+  # Allow an upgrade that removes half of the servers or more. Set it for one upgrade, after you have
+  # drained those servers.
+  allowQuorumLoss: false
   # Values of the node label topology.kubernetes.io/zone. Set them when you install the chart.
   zones: []
   replicasPerZone: 1
@@ -31,6 +42,7 @@ servers:
   storageClassName: ""
   resources:
     requests: {cpu: "1", memory: 1Gi}
+  priorityClassName: ""
   nodeSelector: {}
   tolerations: []
   env: []
@@ -83,6 +95,7 @@ poolDefaults:
   maxReplicas: 0
   # How long a pod that is being removed waits for its running calls. The limit is 3600.
   stopGraceSeconds: 25
+  priorityClassName: ""
   nodeSelector: {}
   tolerations: []
   env: []

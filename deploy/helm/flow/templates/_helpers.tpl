@@ -9,7 +9,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "flow.apiHost" -}}
-{{ .Release.Name }}-api.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{ .Release.Name }}-api.{{ .Release.Namespace }}.svc{{ with .Values.clusterDomain }}.{{ . }}{{ end }}
 {{- end }}
 
 {{/* The comma-separated gossip addresses of all servers. */}}
@@ -54,7 +54,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- if (.Values.serviceMonitor).enabled }}prometheus{{ end }}
 {{- end }}
 
-{{/* The settings of every pod. The arguments are root and seccomp, the profile's type or "". */}}
+{{/* The settings of every pod. The arguments are root, seccomp (the profile's type or "") and an optional priority class. */}}
 {{- define "flow.pod" -}}
 enableServiceLinks: false # the variables of the services would be read as node settings
 automountServiceAccountToken: false
@@ -68,6 +68,9 @@ securityContext:
   seccompProfile: {type: {{ . }}}
   {{- end }}
 imagePullSecrets: {{ toJson .root.Values.image.pullSecrets }}
+{{- with .priority | default .root.Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 {{- end }}
 
 {{/* The settings of the pods that run the chart's scripts. */}}
@@ -75,6 +78,10 @@ imagePullSecrets: {{ toJson .root.Values.image.pullSecrets }}
 {{ include "flow.pod" (dict "root" . "seccomp" "RuntimeDefault") }}
 nodeSelector: {{ toJson .Values.servers.nodeSelector }}
 tolerations: {{ toJson .Values.servers.tolerations }}
+{{- end }}
+
+{{- define "flow.helperResources" -}}
+{{ (.Values.helpers).resources | default (dict "requests" (dict "cpu" "50m" "memory" "64Mi")) | toJson }}
 {{- end }}
 
 {{/* The labels and annotations that the values add to a pod. It continues a block of labels. */}}
@@ -98,7 +105,8 @@ annotations: {{ toJson . }}
 {{- end }}
 
 {{- define "flow.container" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+{{- /* Without toJson, a number such as 20300101 would get an exponent. */ -}}
+image: "{{ .Values.image.repository }}:{{ toJson .Values.image.tag | trimAll "\"" }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false

@@ -13,14 +13,16 @@
 {{- $root := .root }}
 {{- $values := $root.Values.servers }}
 {{- $spread := (include "flow.serverSets" $root | fromYaml).spread }}
-{{- $hosts := concat (list (printf "%s-api" $root.Release.Name) (include "flow.apiHost" $root)) $root.Values.hosts -}}
+{{- $api := printf "%s-api" $root.Release.Name }}
+{{- $namespaced := printf "%s.%s" $api $root.Release.Namespace }}
+{{- $hosts := concat (list $api (include "flow.apiHost" $root) $namespaced (printf "%s.svc" $namespaced)) ($root.Values.hosts | default list) | uniq -}}
 metadata:
   labels: {{- include "flow.labels" $root | nindent 4 }}
     app.kubernetes.io/component: server
     flow/set: {{ .set.name }}
   {{- include "flow.podMetadata" $values | indent 2 }}
 spec:
-  {{- include "flow.pod" (dict "root" $root "seccomp" "RuntimeDefault") | nindent 2 }}
+  {{- include "flow.pod" (dict "root" $root "seccomp" "RuntimeDefault" "priority" $values.priorityClassName) | nindent 2 }}
   {{- with include "flow.accountName" (include "flow.serverAccount" $root | fromYaml) }}
   serviceAccountName: {{ quote . }}
   {{- end }}

@@ -1,10 +1,14 @@
 {{/* This file renders nothing. It rejects values that would fail halfway, or abandon the servers' data. */}}
 
-{{/* The number of bytes in a Kubernetes quantity, which the cluster may have rewritten in other units. */}}
-{{- define "flow.bytes" -}}
+{{/* The value of a Kubernetes quantity, which the cluster may have rewritten in other units. */}}
+{{- define "flow.quantity" -}}
 {{- $number := regexFind "^[0-9.]+(e\\+?[0-9]+)?" (toString .) }}
 {{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
-{{- mulf $number (get $units (trimPrefix $number (toString .))) | printf "%.0f" }}
+{{- mulf $number (get $units (trimPrefix $number (toString .))) }}
+{{- end }}
+
+{{- define "flow.bytes" -}}
+{{- include "flow.quantity" . | float64 | printf "%.0f" }}
 {{- end }}
 
 {{/* Rejects a name that is too long. The arguments are the kind of object, the name and the limit. */}}
@@ -87,4 +91,16 @@
       {{- fail (printf "cannot reduce the number of servers from %d, because Kubernetes would remove the pods with the highest numbers, whatever their zones; %s" (int .spec.replicas) $guide) }}
     {{- end }}
   {{- end }}
+{{- end }}
+
+{{- $running := 0 }}
+{{- $kept := 0 }}
+{{- range $live := $installed.live }}
+  {{- $running = add $running $live.spec.replicas }}
+  {{- range $servers.sets }}
+    {{- if eq .name $live.metadata.name }}{{ $kept = add $kept (min .replicas $live.spec.replicas) }}{{ end }}
+  {{- end }}
+{{- end }}
+{{- if and $running (le (mul $kept 2) $running) (not $values.allowQuorumLoss) }}
+  {{- fail (printf "these values keep only %d of the %d servers, so the network would lose its quorum; first drain the others with `flowcli node drain NAME --leave`, and then upgrade with --set servers.allowQuorumLoss=true; %s" $kept $running $guide) }}
 {{- end }}

@@ -29,7 +29,7 @@ spec:
         flow/pool: {{ quote $name }}
       {{- include "flow.podMetadata" $pool | indent 6 }}
     spec:
-      {{- include "flow.pod" (dict "root" $ "seccomp" $seccomp) | nindent 6 }}
+      {{- include "flow.pod" (dict "root" $ "seccomp" $seccomp "priority" $pool.priorityClassName) | nindent 6 }}
       {{- with include "flow.accountName" $account }}
       serviceAccountName: {{ quote . }}
       {{- end }}

@@ -11,6 +11,7 @@ spec:
   containers:
     - name: rollout
       {{- include "flow.script" (dict "root" . "script" "rollout.py") | nindent 6 }}
+      resources: {{ include "flow.helperResources" . }}
       env:
         {{- include "flow.scriptEnv" . | nindent 8 }}
         - {name: SETS, value: {{ join "," $names | quote }}}

@@ -33,8 +33,7 @@ spec:
             - {name: POOLS, value: {{ join "," $scaled | quote }}}
             - {name: METRICS_PORT, value: "7460"}
             - {name: INTERVAL, value: {{ int .Values.keda.pollingInterval | quote }}}
-          resources:
-            requests: {cpu: 50m, memory: 64Mi}
+          resources: {{ include "flow.helperResources" . }}
       volumes: {{- include "flow.scriptVolumes" . | nindent 8 }}
 {{- include "flow.account" (dict "root" . "name" $name "given" (dict "create" true)) }}
 {{- include "flow.role" (dict "root" . "name" $name "account" $name "rules" (list

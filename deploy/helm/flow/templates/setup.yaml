@@ -10,6 +10,7 @@ spec:
   containers:
     - name: setup
       {{- include "flow.container" . | nindent 6 }}
+      resources: {{ include "flow.helperResources" . }}
       env:
         - {name: FLOW_API, value: "https://{{ .Release.Name }}-api:7460"}
       command:
@@ -59,7 +60,7 @@ spec:
         {{- end }}
   volumes:
     {{- if and $backup.to $backup.existingSecret }}
-    - {name: backup, secret: {secretName: {{ $backup.existingSecret }}, defaultMode: 0440}}
+    - {name: backup, secret: {secretName: {{ quote $backup.existingSecret }}, defaultMode: 0440}}
     {{- end }}
     - {name: network, secret: {secretName: {{ .Release.Name }}-network, defaultMode: 0440}}
     {{- range $name, $_ := .Values.pools }}
