@@ -38,6 +38,13 @@ groups:
         annotations:
           summary: "The network would lose its quorum if another node failed."
           runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#node-down
+      - alert: FlowClockJumped
+        expr: max(min by (group) (flow_log_ahead_seconds)) > 300
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The network's time is ahead of the clocks, so timers may have fired early. Run flowcli doctor."
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#wrong-clock
       - alert: FlowBackupTooOld
         expr: time() - max(flow_last_backup_timestamp_seconds) > 2 * 86400
         for: 10m

@@ -1,5 +1,18 @@
 rule_files: [alerts.yml]
 tests:
+  - name: one clock that is behind is not a jump
+    interval: 1m
+    input_series:
+      - {series: 'flow_log_ahead_seconds{instance="a",group="1"}', values: 3600x10}
+      - {series: 'flow_log_ahead_seconds{instance="b",group="1"}', values: 0x5 3600x5}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="FlowClockJumped"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count(ALERTS{alertname="FlowClockJumped",alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{}', value: 1}
   - name: one node goes down, then all
     interval: 1m
     input_series:
