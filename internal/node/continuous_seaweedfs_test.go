@@ -67,9 +67,15 @@ func TestBackupOnSeaweedFSWithVersioning(t *testing.T) {
 	}
 
 	// With versioning, a deletion leaves a marker, over which the writer must create the next object.
-	next, _, err := folder.End(ctx)
-	b.must(err)
-	b.must(folder.Delete(ctx, folder.LogKey(next-1)))
+	b.until("the writer to miss its last object", func() bool {
+		if b.nodes[0].backupStatus(ctx).GapFrom > 0 {
+			return true
+		}
+		next, _, err := folder.End(ctx)
+		b.must(err)
+		b.must(folder.Delete(ctx, folder.LogKey(next-1)))
+		return false
+	})
 	b.until("a new base backup", func() bool { return b.nodes[0].backupStatus(ctx).GapUntil > 0 })
 	add("d")
 

@@ -19,6 +19,7 @@ var errUnproven = errors.New("no check in the last three minutes has shown that 
 // finding is the result of a check.
 type finding struct {
 	base      bucket.Base // the writer's base when the check started
+	reach     int64       // a restore has everything from before this time
 	lostBlobs int
 	err       error // satisfies bucket.Unusable if the backup is at fault
 }
@@ -97,6 +98,7 @@ func checkLog(ctx context.Context, f bucket.Folder, base bucket.Base, heartbeat 
 		return finding{base: base, err: err}
 	}
 	header, plan, err := f.PlanBase(ctx, bucket.Latest(bases, time.Time{}))
+	reach := heartbeat.Time
 	switch {
 	case err != nil:
 	case !slices.Contains(bases, base):
@@ -104,16 +106,19 @@ func checkLog(ctx context.Context, f bucket.Folder, base bucket.Base, heartbeat 
 	case plan.Problem != nil:
 		err = plan.Problem
 	case !plan.End.Reaches(heartbeat):
-		err = bucket.Missing(f.LogKey(plan.End.Number + 1))
+		// Listings can lag, and a new base would not help. Each step checks that the last object exists.
+		if reach = plan.End.Time; !bucket.Recent(reach, time.UnixMicro(heartbeat.Time)) {
+			err = fmt.Errorf("a restore would stop before %s", f.LogKey(plan.End.Number+1))
+		}
 	}
-	return finding{base, header.LostBlobs, err}
+	return finding{base, reach, header.LostBlobs, err}
 }
 
 func (w *Writer) collectPlan(wait bool) {
 	switch f, ok := w.logCheck.take(wait); {
 	case !ok || f.base != w.base || !w.restorable():
 	case f.err == nil:
-		w.reached, w.status.CheckedAt, w.status.LostBlobs = true, w.logCheck.started.UnixMicro(), int64(f.lostBlobs)
+		w.reached, w.status.CheckedAt, w.status.LostBlobs = true, f.reach, int64(f.lostBlobs)
 	case errors.Is(f.err, bucket.ErrTaken):
 		w.reached, w.synced = false, false
 	case bucket.Unusable(f.err):
@@ -123,7 +128,8 @@ func (w *Writer) collectPlan(wait bool) {
 
 func (w *Writer) collectBlobs(wait bool) {
 	if f, ok := w.blobCheck.take(wait); ok && bucket.Unusable(f.err) {
-		if w.blobCheck.err = nil; f.base == w.base {
+		w.blobCheck = check{}
+		if f.base == w.base {
 			w.reject(f)
 		}
 	}

@@ -48,7 +48,9 @@ func (w *Writer) sync(ctx context.Context, f bucket.Folder, truncated bool) erro
 		last = claim
 	}
 	reached := plan.Problem == nil && plan.End.Number+1 >= next && plan.End.Generation.Matches(last.Generation)
-	broken := !reached || base == w.incomplete || base.Time < w.status.BaseAt || last.Base.Number > base.Number || last.Position == nil
+	// A gap that is still open shows that an earlier leader has rejected the base.
+	rejected := base == w.incomplete || base.Time == w.status.BaseAt && w.status.GapFrom > 0 && w.status.GapUntil == 0
+	broken := !reached || rejected || base.Time < w.status.BaseAt || last.Base.Number > base.Number || last.Position == nil
 	if s := w.status; broken && last.Kind != bucket.KindClaim && plan.End.Time < s.Position {
 		w.openGap(cmp.Or(plan.End.Time, s.Since))
 		s.Position = plan.End.Time

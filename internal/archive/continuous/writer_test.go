@@ -216,3 +216,29 @@ func TestBackupFollowsACorrectedClock(t *testing.T) {
 		}
 	}
 }
+
+func TestListingThatLagsIsToleratedForThreeMinutes(t *testing.T) {
+	f := newFixture(t)
+	f.wantCurrent()
+	f.server.SetOverride(func(r *http.Request) int {
+		r.URL.RawQuery = strings.Replace(r.URL.RawQuery, "start-after=", "start-after=z", 1) // hides the log
+		return 0
+	})
+	f.micros.Add(bucket.HeartbeatInterval.Microseconds())
+	f.steps(3, 1)
+	f.wantState(messages.BackupCurrent, "")
+	f.micros.Add(bucket.MaxProofAge.Microseconds())
+	f.steps(3, 1)
+	f.wantState(messages.BackupFailing, "would stop before")
+}
+
+func TestNewLeaderReplacesARejectedBase(t *testing.T) {
+	f := newFixture(t)
+	f.wantCurrent()
+	recorded := f.Status()
+	recorded.GapFrom = recorded.Position
+	f.Writer = New(f.Config, recorded)
+	f.steps(1, 0)
+	f.wantState(messages.BackupStarting, "")
+	f.wantCurrent()
+}
