@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"lukechampine.com/blake3"
+
 	"github.com/elasticcode/flow/internal/archive/bucket"
 	"github.com/elasticcode/flow/internal/archive/restore"
 	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
@@ -131,10 +133,9 @@ func (d *healthDrill) faults() map[string]func() time.Duration {
 			return promisedBlobDelay
 		},
 		"blob of a segment": func() time.Duration {
-			before := keys("/blobs/")
-			d.addBlob()
+			added := d.addBlob()
 			d.work(2)
-			d.remove(slices.DeleteFunc(keys("/blobs/"), func(key string) bool { return slices.Contains(before, key) })[0])
+			d.remove(keys(fmt.Sprintf("/blobs/%x", added))[0])
 			return promisedBlobDelay
 		},
 		"rotated key": func() time.Duration { d.changeKey(); return 0 },
@@ -148,9 +149,10 @@ func (d *healthDrill) faults() map[string]func() time.Duration {
 	}
 }
 
-func (d *healthDrill) addBlob() {
+func (d *healthDrill) addBlob() [32]byte {
 	d.blobs++
-	d.upload(fmt.Sprint(d.blobs))
+	_, data := d.upload(fmt.Sprint(d.blobs))
+	return blake3.Sum256(data)
 }
 
 func (d *healthDrill) address() string { return d.prefix + "/" + d.nodes[0].network() }
