@@ -47,6 +47,7 @@ func (s *Service) Audit(ctx context.Context, group messages.GroupID, records []*
 	for _, inFolder := range folders {
 		a.search(a.withoutObjects(inFolder))
 	}
+	s.losses.Add(uint64(len(a.result.Lost)))
 	for _, r := range a.result.Lost[:min(len(a.result.Lost), maxLoggedLosses)] {
 		s.Logger.Warn("a blob is lost", "event", "blob_lost", "hash", fmt.Sprintf("%x", r.Hash), "size", r.Size, "group", group.Name())
 	}

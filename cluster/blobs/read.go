@@ -147,6 +147,9 @@ func (s *Service) confirmLoss(ctx context.Context, group messages.GroupID, r mes
 	if records[r.Hash].GetSealed().GetTicket() != searched.GetTicket() || !errors.Is(s.Store.Check(r), fs.ErrNotExist) {
 		return messages.Errorf(messages.Unavailable, "read blob", subject(r), "the blob is being moved, or this server's copy is unreadable").WithHint("try again")
 	}
+	if searched != nil { // otherwise the blob has expired, or was never stored
+		s.losses.Add(1)
+	}
 	return err
 }
 

@@ -59,6 +59,8 @@ type Service struct {
 
 	full [messages.MaxPartitions + 1]atomic.Bool // by partition, whether copies are missing for lack of space
 
+	losses atomic.Uint64
+
 	ctx     context.Context // ends when the service is closed
 	cancel  context.CancelFunc
 	mu      sync.Mutex // orders the start of a task with Close
@@ -74,6 +76,9 @@ func New(config Config) *Service {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
+
+// Losses returns how often this node has found no copy of a blob. One blob can count many times.
+func (s *Service) Losses() uint64 { return s.losses.Load() }
 
 // Close stops the transfers that continue in the background, and waits for them.
 func (s *Service) Close() {

@@ -147,8 +147,13 @@ func withArguments(ctx context.Context, net *client.Client, calls []*messages.Ca
 
 // takesCalls makes a command accept either one call ID or a filter.
 func (c *cli) takesCalls(cmd *cobra.Command, one func(cmd *cobra.Command, id string) error, many func(cmd *cobra.Command, net *client.Client, wanted *callQuery) error) {
-	f := &callFilter{}
 	c.takesCall(cmd, one)
+	c.takesFilters(cmd, many)
+}
+
+// takesFilters makes a command about one call accept a filter instead.
+func (c *cli) takesFilters(cmd *cobra.Command, many func(cmd *cobra.Command, net *client.Client, wanted *callQuery) error) {
+	f := &callFilter{}
 	cmd.Flags().Lookup("socket").Usage = "select only calls to this socket; you can then pass an idempotency key instead of a call ID"
 	f.define(c, cmd)
 	alone := cmd.RunE

@@ -132,15 +132,25 @@ no ID, switch all unfinished calls of the socket, and print their IDs.
 A durable call stays on the code that it started with. This command replays the call's
 recorded history on the current code. If the current code makes the same requests as the old
 code did, the call continues on the current code, even if it was stalled.
-Otherwise nothing changes, and the error names the difference.`,
-		Example: "flowcli workflow upgrade 0193a1b2-c3d4-7001-8f00-0123456789ab\nflowcli workflow upgrade -s shop.fulfil",
+Otherwise nothing changes, and the error names the difference.
+
+--from also rewinds each call to where it first called a socket or ran a step, and repeats
+its work from there. Only the earlier history must match. The call keeps its ID, its key and
+the answers that it has received. Its unfinished child calls from that point on are
+cancelled, but nothing is undone. A call that has not reached that point is only upgraded.
+With filters, calls on the current code are skipped, so you can safely repeat the command.`,
+		Example: "flowcli workflow upgrade 0193a1b2-c3d4-7001-8f00-0123456789ab\nflowcli workflow upgrade -s shop.fulfil\nflowcli workflow upgrade -s shop.fulfil --from shop.reserve --dry-run",
 	}
 	timeout := &durationValue{bare: second, time: time.Minute}
 	cmd.Flags().Var(timeout, "timeout", "how long to wait for each call to be replayed on the current code, in seconds or with a unit; 0 means no timeout (default 1m)")
+	rewind := newRewinder(c, cmd, timeout)
 	c.takesCalls(cmd, func(cmd *cobra.Command, id string) error {
 		net, err := c.connect()
 		if err != nil {
 			return err
+		}
+		if rewind.from != "" {
+			return rewind.one(cmd.Context(), net, id)
 		}
 		journal, err := net.UpgradeCall(cmd.Context(), id, timeout.time)
 		if err != nil {
@@ -156,8 +166,12 @@ Otherwise nothing changes, and the error names the difference.`,
 		}
 		return nil
 	}, func(cmd *cobra.Command, net *client.Client, wanted *callQuery) error {
+		if rewind.from != "" {
+			return rewind.many(cmd, net, wanted)
+		}
 		return c.upgradeMany(cmd.Context(), net, wanted, timeout.time)
 	})
+	cmd.Args = cobra.MatchAll(cmd.Args, rewind.checkFlags)
 	return cmd
 }
 

@@ -12,13 +12,18 @@ import (
 // newRerun returns `workflow rerun`, extended to accept failed calls.
 func newRerun(c *cli) *cobra.Command {
 	cmd := workflow.NewRerun(commandEnv{c})
+	cmd.Use = "rerun [ID]"
 	cmd.Aliases = []string{"retry"}
 	cmd.Short = "Rerun a failed workflow or call"
 	cmd.Long = `Rerun a failed workflow or call, and print the ID of the new call.
 
 A workflow restarts from the part that failed, or from the part set with --from. A call
-runs again with its original arguments.`
-	cmd.Example = "flowcli rerun last\nflowcli rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '\"b.csv\"' --wait"
+runs again with its original arguments.
+
+With --state queued and other filters, no call is rerun. Instead, the calls and steps that are
+waiting for a retry become due now, and the IDs of the calls are printed. This adds no
+attempt. Rate limits still apply, and delayed calls stay delayed.`
+	cmd.Example = "flowcli rerun last\nflowcli rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '\"b.csv\"' --wait\nflowcli retry -s shop.notify --state queued"
 	rerunWorkflow := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 || cmd.Flag("socket").Changed {
@@ -65,5 +70,6 @@ runs again with its original arguments.`
 		}
 		return nil
 	}
+	c.retriesWithFilters(cmd)
 	return cmd
 }

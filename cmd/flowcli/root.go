@@ -90,6 +90,7 @@ flowcli -o json ls calls`,
 	root.AddCommand(
 		grouped(groupObjects, newAdd(c), newUpdate(c), newDelete(c), newLs(c), newDescribe(), newExplain(c), newSQL(c), compose.New(env), newRepository(c))...,
 	)
+	root.AddCommand(grouped(groupNouns, newSocket(c))...)
 	root.AddCommand(
 		grouped(groupNetwork, newStatus(c), newMetrics(c), newUI(c), newNetwork(c), doctor.New(env), backup.New(env), newUpgrade(c), newNode(c), newWhoami(c), newCan(c), newLogin(c), newLogout(c), newToken(c), newOIDC(c))...,
 	)

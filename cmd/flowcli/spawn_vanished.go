@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -76,10 +77,11 @@ func (s *spawning) removeVanished(ctx context.Context, vanished []*messages.Obje
 		return nil
 	}
 	if s.prune {
-		if err := s.checkRemovedClasses(ctx, vanished, found); err != nil {
-			return err
+		err := s.checkRemovedClasses(ctx, vanished, found)
+		if err == nil {
+			err = s.pruned(ctx, vanished)
 		}
-		return s.pruned(ctx, vanished)
+		return s.withPrunedTotals(ctx, err, vanished, found)
 	}
 	var names, commands []string
 	for _, o := range vanished {
@@ -93,6 +95,42 @@ func (s *spawning) removeVanished(ctx context.Context, vanished []*messages.Obje
 	return messages.Errorf(messages.Conflict, "spawn", "processor "+s.processor.Name, "cannot update to commit %s: it removes functions that are still deployed as sockets: %s",
 		short(found.Commit), strings.Join(names, ", ")).
 		WithHint("nothing was changed; %s%s", prunes, strings.Join(commands, "; "))
+}
+
+// withPrunedTotals adds to a refusal, which is about one socket or class, what --force would destroy in
+// all vanished sockets.
+func (s *spawning) withPrunedTotals(ctx context.Context, refusal error, vanished []*messages.Object, found *messages.InspectResponse) error {
+	if s.force || !errors.Is(refusal, messages.Conflict) || len(vanished) == 1 && !vanished[0].GetSocket().GetKind().Method() {
+		return refusal
+	}
+	var calls, actors int64
+	counted := map[string]bool{}
+	for _, o := range vanished {
+		open, err := s.net.ListCalls(ctx, &messages.ListCallsRequest{Socket: o.Id, Unfinished: true, Rows: 1})
+		if err != nil && !errors.Is(err, messages.NotFound) { // an empty socket may already be deleted
+			return refusal
+		}
+		calls += open.GetTotal()
+		if class := removedClass(o, found); class != "" && !counted[class] {
+			page, err := s.net.ListActors(ctx, &messages.ListActorsRequest{Class: s.processor.Name + "." + class, Rows: 1})
+			if err != nil && !errors.Is(err, messages.NotFound) {
+				return refusal
+			}
+			actors, counted[class] = actors+page.GetTotal(), true
+		}
+	}
+	_, hint := sentence(refusal)
+	return hinted{refusal, fmt.Sprintf("%s. For all removed functions, --force would destroy %s, %s, and any plugs and named schedules",
+		hint, display.Counted(calls, "unfinished call"), display.Counted(actors, "actor"))}
+}
+
+// removedClass returns the class of a socket's method if new code lacks that class, and otherwise "".
+func removedClass(socket *messages.Object, found *messages.InspectResponse) string {
+	class, _ := messages.SplitMethod(socket.GetSocket().GetFunction())
+	if !socket.GetSocket().GetKind().Method() || slices.ContainsFunc(found.Functions, func(f *messages.Function) bool { return strings.HasPrefix(f.Name, class+".") }) {
+		return ""
+	}
+	return class
 }
 
 // hasPinnedCalls reports whether one of the sockets has an open durable call, which may still call
@@ -140,9 +178,8 @@ func (s *spawning) keepFor(ctx context.Context, users string, vanished []*messag
 // checks this too, but only after the class's sockets have been deleted.
 func (s *spawning) checkRemovedClasses(ctx context.Context, vanished []*messages.Object, found *messages.InspectResponse) error {
 	for _, o := range vanished {
-		class, _ := messages.SplitMethod(o.GetSocket().GetFunction())
-		remains := slices.ContainsFunc(found.Functions, func(f *messages.Function) bool { return strings.HasPrefix(f.Name, class+".") })
-		if s.force || remains || !o.GetSocket().GetKind().Method() {
+		class := removedClass(o, found)
+		if s.force || class == "" {
 			continue
 		}
 		actors, err := s.net.ListActors(ctx, &messages.ListActorsRequest{Class: s.processor.Name + "." + class, Rows: 1})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -29,6 +30,9 @@ A socket is failing if at least 3 of its calls failed in the last 15 minutes, an
 are at least 5% of its calls. A socket that completed fewer than 20 calls in that time is
 also failing if its latest call failed. A socket has a backlog if a call has waited for a
 worker for over a minute.
+
+The status also names sockets whose attempts keep failing, whose calls wait behind a retry, or
+that are paused with queued calls. It names stalled calls, and failing sinks and sources.
 
 A number is shown as unknown if you lack permission to read it, or if the network cannot
 provide it. The exit code is 5 if one of the network's Raft groups is unavailable, and
@@ -63,10 +67,11 @@ type networkStatus struct {
 	problems                        []doctor.Finding // the failed checks
 	warnings                        int64
 	sockets                         *messages.HealthReport // nil if unknown
+	work                            doctor.Work
 }
 
-// maxUnhealthySockets limits the sockets that `flowcli status` lists.
-const maxUnhealthySockets = 20
+// maxNamed limits the objects that the line Status names.
+const maxNamed = 3
 
 func readStatus(ctx context.Context, net *client.Client) (*networkStatus, error) {
 	info, err := net.Network(ctx)
@@ -79,7 +84,8 @@ func readStatus(ctx context.Context, net *client.Client) (*networkStatus, error)
 			s.up++
 		}
 	}
-	findings, err := doctor.Examine(ctx, plainWording, net)
+	findings, work, err := doctor.Examine(ctx, plainWording, net)
+	s.work = work
 	for _, f := range findings {
 		switch f.State {
 		case doctor.Fail:
@@ -104,14 +110,47 @@ func readStatus(ctx context.Context, net *client.Client) (*networkStatus, error)
 	if found, err := client.Ask(ctx, net, messagesconnect.TasksClient.SummarizeDead, &messages.SummarizeDeadRequest{}); err == nil {
 		s.failures = &found.Total
 	}
-	if found, err := net.ListCalls(ctx, &messages.ListCallsRequest{Workflows: true, Awaiting: true, Rows: 1}); err == nil {
-		s.approvals = &found.Total
-	}
-	if found, err := net.Health(ctx, &messages.GetHealthRequest{Rows: maxUnhealthySockets}); err == nil && info.FeatureLevel >= messages.LevelMetrics {
+	s.approvals = countApprovals(ctx, net)
+	if found := work.Health; found != nil && info.FeatureLevel >= messages.LevelMetrics {
 		found.Sockets = found.Sockets[:min(len(found.Sockets), int(found.Failing+found.Backlog))] // the report lists these first
 		s.sockets = found
 	}
 	return s, nil
+}
+
+// countApprovals returns the number of workflows and durable calls that await approval, or nil if it is
+// unknown. As in the web UI, a conversation that waits for its next message does not count.
+func countApprovals(ctx context.Context, net *client.Client) *int64 {
+	trees, err := net.ListCalls(ctx, &messages.ListCallsRequest{Workflows: true, Awaiting: true, Rows: 1})
+	if err != nil {
+		return nil
+	}
+	durable, err := net.ListCalls(ctx, &messages.ListCallsRequest{Durable: true, Awaiting: true, Approvals: true, Rows: 1})
+	if err != nil {
+		return nil
+	}
+	if len(durable.Calls) > 0 && durable.Calls[0].Kind.Durable() { // a node without durable calls ignores the filter
+		trees.Total += durable.Total
+	}
+	return &trees.Total
+}
+
+// headline returns the network's health, and the first objects that have warnings.
+func (s *networkStatus) headline() string {
+	var names []string
+	for _, f := range s.work.Warnings {
+		if !slices.Contains(names, f.What) {
+			names = append(names, f.What)
+		}
+	}
+	if len(names) == 0 {
+		return s.health()
+	}
+	text := s.health() + ", with warnings for " + strings.Join(names[:min(len(names), maxNamed)], ", ")
+	if len(names) > maxNamed {
+		text += " and others"
+	}
+	return text
 }
 
 func (s *networkStatus) health() string {
@@ -143,7 +182,7 @@ func (c *cli) printStatus(s *networkStatus) error {
 		sockets = fmt.Sprintf("%d failing, %d with a backlog", s.sockets.Failing, s.sockets.Backlog)
 	}
 	labels, values := []string{"Network", "Status", "Nodes", "Processors", "Sockets", "Calls", "Failures", "Approvals", "Warnings"}, []string{
-		s.info.Name, s.health(), fmt.Sprintf("%d of %d up, %s", s.up, len(s.info.Nodes), redundancy), count(s.processors, ""), sockets,
+		s.info.Name, s.headline(), fmt.Sprintf("%d of %d up, %s", s.up, len(s.info.Nodes), redundancy), count(s.processors, ""), sockets,
 		count(s.running, "") + " running, " + count(s.queued, "") + " queued",
 		count(s.failures, "flowcli ls dead"), count(s.approvals, "flowcli workflow ls --waiting"), count(&s.warnings, "flowcli doctor"),
 	}
@@ -152,15 +191,8 @@ func (c *cli) printStatus(s *networkStatus) error {
 	}
 	err := c.record(labels, values)
 	var rows [][]string
-	for _, f := range s.problems {
+	for _, f := range slices.Concat(s.problems, s.work.Unhealthy, s.work.Warnings) {
 		rows = append(rows, []string{f.What, f.Details, f.Fix})
-	}
-	for _, h := range s.sockets.GetSockets() {
-		state := "queued"
-		if h.State == messages.HealthFailing {
-			state = "failed"
-		}
-		rows = append(rows, []string{"socket " + h.Socket, h.Reason, "flowcli ls calls --socket " + h.Socket + " --state " + state})
 	}
 	if err != nil || len(rows) == 0 {
 		return err
@@ -168,11 +200,15 @@ func (c *cli) printStatus(s *networkStatus) error {
 	return c.titled("Needs attention", []string{"Check", "Details", "Fix"}, rows)
 }
 
-func (s *networkStatus) document() document.Object {
-	problems := []document.Object{}
-	for _, f := range s.problems {
-		problems = append(problems, document.Object{{Name: "check", Value: f.What}, {Name: "details", Value: f.Details}, {Name: "fix", Value: orNull(f.Fix)}})
+func findingDocuments(findings []doctor.Finding) []document.Object {
+	all := []document.Object{}
+	for _, f := range findings {
+		all = append(all, document.Object{{Name: "check", Value: f.What}, {Name: "details", Value: f.Details}, {Name: "fix", Value: orNull(f.Fix)}})
 	}
+	return all
+}
+
+func (s *networkStatus) document() document.Object {
 	var sockets any
 	if s.sockets != nil {
 		unhealthy := []document.Object{}
@@ -185,7 +221,7 @@ func (s *networkStatus) document() document.Object {
 		{Name: "network", Value: s.info.Name}, {Name: "status", Value: s.health()}, {Name: "nodes", Value: len(s.info.Nodes)}, {Name: "nodes_up", Value: s.up},
 		{Name: "losses_tolerated", Value: s.info.LossesTolerated}, {Name: "processors", Value: s.processors}, {Name: "running", Value: s.running},
 		{Name: "queued", Value: s.queued}, {Name: "failures", Value: s.failures}, {Name: "approvals", Value: s.approvals},
-		{Name: "warnings", Value: s.warnings}, {Name: "problems", Value: problems}, {Name: "sockets", Value: sockets},
-		{Name: "backup", Value: netinfo.BackupDocument(s.info.Backup)},
+		{Name: "warnings", Value: s.warnings}, {Name: "problems", Value: findingDocuments(s.problems)}, {Name: "sockets", Value: sockets},
+		{Name: "backup", Value: netinfo.BackupDocument(s.info.Backup)}, {Name: "attention", Value: findingDocuments(s.work.Warnings)},
 	}
 }

@@ -121,6 +121,20 @@ groups:
         annotations:
           summary: "More than 5% of calls fail or expire. Run flowcli ls dead."
           runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#calls-fail
+      # max_over_time bridges the time in which a retry is running.
+      - alert: FlowRetriesFail
+        expr: max by (socket, kind) (max_over_time(flow_retry_warnings[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Calls of {{ or $labels.socket `a socket` }} are {{ $labels.kind }} because attempts keep failing. Run flowcli status."
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#retries-keep-failing
+      - alert: FlowBlobsLost
+        expr: sum(increase(flow_blob_losses_total[1h])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A blob has no copy left, so the calls that need it fail. Run flowcli doctor."
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#lost-blobs
       - alert: FlowWorkersCrash
         expr: increase(flow_worker_crashes_total[10m]) > 5
         labels: {severity: warning}

@@ -31,6 +31,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="FlowAllNodesDown"}', value: 1}
           - {labels: '{alertname="FlowNodeDown"}', value: 2}
+  - name: retries keep failing, and a blob is lost
+    interval: 1m
+    input_series:
+      - {series: 'flow_retry_warnings{socket="shop.notify", kind="retrying"}', values: 1 1 1 stale 1 1 1 1 stale}
+      - {series: 'flow_retry_warnings{kind="retrying"}', values: 0x20}
+      - {series: 'flow_blob_losses_total', values: 0x10 1x10}
+      - {series: 'up{job="flow", instance="a"}', values: 1x20}
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FlowRetriesFail
+        exp_alerts:
+          - exp_labels: {severity: warning, socket: shop.notify, kind: retrying}
+            exp_annotations:
+              summary: Calls of shop.notify are retrying because attempts keep failing. Run flowcli status.
+              runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#retries-keep-failing
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="FlowBlobsLost"}', value: 1}
   - name: service discovery finds no node
     interval: 1m
     input_series:

@@ -103,6 +103,8 @@ type Config struct {
 
 	// SocketTotals returns the data for the per-socket series of /metrics, by socket ID. It may be nil.
 	SocketTotals func() map[string]*metric.Row
+	// SocketProblems returns the retrying sockets of the partitions that this node leads. It may be nil.
+	SocketProblems func() []*messages.SocketActivity
 
 	// Demand returns what processors and schedulers need. If it is nil, nothing is reported.
 	Demand func(context.Context) (*messages.DemandReport, error)

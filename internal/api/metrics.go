@@ -57,6 +57,11 @@ func serveMetrics(config Config, stored *metrics.Service) http.HandlerFunc {
 				sockets.MustRegister(exported)
 			}
 		}
+		if config.SocketProblems != nil {
+			if warnings, err := stored.ExportWarnings(r.Context(), config.SocketProblems()); err == nil {
+				sockets.MustRegister(warnings)
+			}
+		}
 		promhttp.HandlerFor(prometheus.Gatherers{config.Metrics, sockets}, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError}).ServeHTTP(w, r)
 	}), scrapeLimit, fmt.Sprintf("the scrape took longer than %v\n", scrapeLimit)).ServeHTTP
 }

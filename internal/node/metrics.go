@@ -88,6 +88,7 @@ type nodeFigures struct {
 	logAhead                                 figure
 	accepted, calls, dead, stalled           figure
 	ended, attempts, repeat                  figure
+	blobLosses                               figure
 	sinkBehind, sinkFailing, sinkMissed      figure
 	sourceLag, sourceFailing, sourceMessages figure
 }
@@ -135,6 +136,8 @@ func newNodeFigures(n *Node) *nodeFigures {
 		attempts: counterOf("flow_attempts_started_total", "Attempts that started while this node led the partition.", "group"),
 		repeat:   counterOf("flow_attempts_repeated_total", "Started attempts that repeat an earlier one, after a retry or the loss of a worker or node.", "group"),
 
+		blobLosses: counterOf("flow_blob_losses_total", "Times that this node found no copy of a blob, in a read or a check."),
+
 		sinkBehind:  gaugeOf("flow_sink_behind", "Completed calls not yet delivered to the sink. Reported by the partition's leader.", "group", "sink"),
 		sinkFailing: gaugeOf("flow_sink_failing", "Whether writes to the sink are failing. Reported by the partition's leader.", "group", "sink"),
 		sinkMissed:  counterOf("flow_sink_missed_total", "Completed calls that will never be delivered to the sink. Reported by the partition's leader.", "group", "sink"),
@@ -148,7 +151,7 @@ func newNodeFigures(n *Node) *nodeFigures {
 func (f *nodeFigures) Describe(to chan<- *prometheus.Desc) {
 	for _, one := range []figure{f.build, f.ready, f.losses, f.members, f.backup, f.backupLag, f.paused, f.slots, f.assigned, f.workers, f.crashes,
 		f.busy, f.waiting, f.waited, f.moves, f.byState, f.diskFree, f.diskSize, f.diskReserve, f.data, f.leads, f.term, f.last, f.applied, f.contact, f.accepted, f.calls, f.stalled, f.dead, f.ended, f.attempts, f.repeat,
-		f.sinkBehind, f.sinkFailing, f.sinkMissed, f.sourceLag, f.sourceFailing, f.sourceMessages, f.logAhead} {
+		f.blobLosses, f.sinkBehind, f.sinkFailing, f.sinkMissed, f.sourceLag, f.sourceFailing, f.sourceMessages, f.logAhead} {
 		to <- one.desc
 	}
 }
@@ -187,6 +190,7 @@ func (f *nodeFigures) ofNode(to scrape) {
 		to.flag(f.paused, info.Paused)
 	}
 
+	to.put(f.blobLosses, float64(n.blobs.Losses()))
 	to.put(f.slots, float64(n.info.GetCpus()))
 	assigned, _ := see(n, func(v kv.View) (slots int32) { // none before it has a model
 		for _, a := range model.Assignments(v, n.self.Node) {

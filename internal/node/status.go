@@ -19,7 +19,7 @@ import (
 
 // newAPI makes the public API over this node.
 func (n *Node) newAPI() *api.API {
-	return api.New(api.Config{Node: n.self.Node, Name: n.name, Version: messages.Version, Logger: n.log, Connections: n.boundary.conns, Ready: n.ready, Metrics: n.metrics.registry, SocketTotals: n.socketTotals, Demand: n.demandReport,
+	return api.New(api.Config{Node: n.self.Node, Name: n.name, Version: messages.Version, Logger: n.log, Connections: n.boundary.conns, Ready: n.ready, Metrics: n.metrics.registry, SocketTotals: n.socketTotals, SocketProblems: n.socketProblems, Demand: n.demandReport,
 		Backup: n.backup, Mounted: n.mounted(), CheckBlobStore: n.checkBlobStore, CheckBackup: n.checkBackup, QueryLeader: n.router.QueryLeader, Blobs: apiBlobs{n}, Hosts: append([]string{n.config.Bind, n.config.Advertise}, n.config.Hosts...), Pages: n.config.Pages, UI: n.config.UI, SQL: n.boundary.sql, Expressions: n.boundary.expressions, Traced: n.config.traced(), Access: n.access()},
 		fencedCluster{n.router, n.replacedBy}, localModel{n}, n.code.source, networkInfo{n})
 }

@@ -13,16 +13,14 @@ import (
 // maxExaminedRetries limits the retrying calls of a socket that one query reads.
 const maxExaminedRetries = 128
 
-// Problems returns what Activity reports about retries, for each socket that has any. Unlike in
-// Activity, the sockets are identified by name.
+// Problems returns what Activity reports about retries, for each socket that has any.
 func Problems(view kv.View, now int64) (all []*messages.SocketActivity) {
 	for _, state := range socket.States(view) {
 		a := &messages.SocketActivity{}
 		if addProblems(view, state, a, now); a.Retrying+a.BlockedWait == 0 {
 			continue
 		}
-		if k, _ := socket.Load(view, socket.ID(view, state.Number), nil); k.ID == messages.OwnerSocket(k.ID) {
-			a.Socket = k.Config.Name
+		if a.Socket = socket.ID(view, state.Number); a.Socket == messages.OwnerSocket(a.Socket) {
 			all = append(all, a)
 		}
 	}

@@ -17,6 +17,9 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
+// SocketPaused is the cause for which the calls of a paused socket wait.
+const SocketPaused = "socket_paused"
+
 // waits words what calls wait for. It reads each socket and processor once, so
 // that a page of calls is worded quickly.
 type waits struct {
@@ -128,8 +131,7 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 		return because(why, status, "the processor is %s", status) // paused, stopped
 	}
 	if k.Paused() && !rec.Resumes() {
-		why.Target = k.Config.Name
-		return because(why, Paused, "socket %s is paused", k.Config.Name)
+		return because(why, SocketPaused, "socket %s is paused", k.Config.Name)
 	}
 	if rec.RetryAt != 0 {
 		why.Until, why.Attempt = rec.RetryAt, rec.Attempt+1

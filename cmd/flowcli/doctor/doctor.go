@@ -36,8 +36,8 @@ func New(env Env) *cobra.Command {
 		Long: `Diagnose problems with the network and this machine, and suggest fixes.
 
 The checks cover nodes, quorums, versions, clocks, disks, memory, backups, processors,
-failed calls, isolation and the programs that workers need. The exit code is 11 if a
-check fails.
+sockets, sinks, sources, failed calls, isolation and the programs that workers need. The
+exit code is 11 if a check fails.
 
 --bundle writes a support bundle that describes the network's nodes, groups, slots,
 objects, dead letters and audit log. The bundle excludes call arguments, schedule data,
@@ -52,7 +52,7 @@ code, the error messages of calls, and secrets.`,
 			if err != nil {
 				return err
 			}
-			findings, err := Examine(cmd.Context(), env.Say, network)
+			findings, _, err := Examine(cmd.Context(), env.Say, network)
 			if err != nil {
 				return err
 			}
@@ -115,12 +115,13 @@ func isClosed(ctx context.Context, network *client.Client) bool {
 	return found.Objects[0].GetNetwork().GetAccess() == "closed"
 }
 
-// Examine checks the network. A failed request is also a finding.
-func Examine(ctx context.Context, say command.Wording, network *client.Client) ([]Finding, error) {
+// Examine checks the network. A failed request is also a finding. The findings include those of Work.
+func Examine(ctx context.Context, say command.Wording, network *client.Client) ([]Finding, Work, error) {
+	var work Work
 	began := time.Now()
 	info, err := network.Network(ctx)
 	if err != nil {
-		return nil, err
+		return nil, work, err
 	}
 	findings := examineNetwork(say, info, time.Now())
 	if took := time.Since(began); took > time.Second {
@@ -128,7 +129,7 @@ func Examine(ctx context.Context, say command.Wording, network *client.Client) (
 			say("its machine may be overloaded; see flowcli ls nodes", "its machine may have too much to do: flowcli ls nodes")})
 	}
 	if slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return g.Problem != "" }) {
-		return findings, nil // other requests would fail too
+		return findings, work, nil // other requests would fail too
 	}
 	usage, _ := network.CheckBlobs(ctx) // the node may be older, or the user may lack the permission
 	findings = append(findings, examineBlobs(usage)...)
@@ -136,27 +137,28 @@ func Examine(ctx context.Context, say command.Wording, network *client.Client) (
 	slots, _ := network.Slots(ctx, &messages.ListSlotsRequest{}) // the user may lack the permission
 	findings = append(findings, examineFsync(say, slots.GetNodes())...)
 	findings = append(findings, examineIsolation(info.Nodes, isClosed(ctx, network))...)
+	work = examineWork(ctx, network)
+	findings = slices.Concat(findings, work.Unhealthy, work.Warnings)
 	var processors []*messages.Object
 	for o, err := range network.All(ctx, messages.Kind_KIND_PROCESSOR, "") {
 		if err != nil {
-			return append(findings, Finding{"processors", Fail, err.Error(), ""}), nil
+			return append(findings, Finding{"processors", Fail, err.Error(), ""}), work, nil
 		}
 		processors = append(processors, o)
 	}
 	findings = append(findings, examineProcessors(say, processors)...)
-	findings = append(findings, examineStalled(ctx, network)...)
 	dead, err := network.ListDead(ctx, &messages.ListDeadRequest{Rows: 100})
 	if err != nil {
-		return append(findings, Finding{"failed calls", Fail, err.Error(), ""}), nil
+		return append(findings, Finding{"failed calls", Fail, err.Error(), ""}), work, nil
 	}
 	if n := len(dead.Letters); n > 0 {
 		many := display.Counted(int64(n), "dead letter")
 		if dead.NextPageToken != "" {
 			many = fmt.Sprintf("more than %d dead letters", n)
 		}
-		return append(findings, Finding{"failed calls", Warn, many, say("inspect them with flowcli ls dead, and retry them with flowcli dead redrive", "flowcli ls dead shows why; flowcli dead redrive sends them again")}), nil
+		return append(findings, Finding{"failed calls", Warn, many, say("inspect them with flowcli ls dead, and retry them with flowcli dead redrive", "flowcli ls dead shows why; flowcli dead redrive sends them again")}), work, nil
 	}
-	return append(findings, Finding{"failed calls", OK, say("none", "none is left"), ""}), nil
+	return append(findings, Finding{"failed calls", OK, say("none", "none is left"), ""}), work, nil
 }
 
 // examineStalled reports stalled durable calls, if there are any.

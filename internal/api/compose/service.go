@@ -8,6 +8,7 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -167,7 +168,7 @@ func (s *Service) Apply(ctx context.Context, request *connect.Request[messages.C
 		}
 		if !m.Force {
 			if refusals := append(s.held(ctx, p.changes), s.network.RefuseLoss(ctx, p.entry)...); len(refusals) > 0 {
-				return nil, refusals[0]
+				return nil, withOthers(refusals[0], refusals[1:])
 			}
 		}
 		response, err := s.network.Change(ctx, p.entry)
@@ -181,4 +182,21 @@ func (s *Service) Apply(ctx context.Context, request *connect.Request[messages.C
 		answer.Position, answer.Pending = response.Position, response.Pending
 		return connect.NewResponse(answer), nil
 	}
+}
+
+// maxListedRefusals limits the further refusals that withOthers names.
+const maxListedRefusals = 10
+
+// withOthers adds to a refusal's hint the other refusals that --force would override.
+func withOthers(first error, others []error) error {
+	var refusal *messages.Error
+	if len(others) == 0 || !errors.As(first, &refusal) {
+		return first
+	}
+	complete := *refusal
+	complete.Hint += ". --force also overrides " + rpc.Count(int64(len(others)), "other refusal")
+	for _, other := range others[:min(len(others), maxListedRefusals)] {
+		complete.Hint += "; " + other.Error()
+	}
+	return &complete
 }

@@ -27,8 +27,8 @@ func (s *Service) Rewind(ctx context.Context, request *connect.Request[messages.
 	if refusal := model.KnowsRepair(s.cluster.Level(), messages.LevelRewind, op, subject); refusal != nil {
 		return nil, refusal
 	}
-	if max(len(m.From), len(m.Key)) > messages.MaxName {
-		return nil, messages.Errorf(messages.Invalid, op, subject, "the name to rewind to or the key is too long (limit %d bytes)", messages.MaxName)
+	if max(len(m.From), len(m.Key)) > messages.MaxStepName {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the name to rewind to or the key is too long (limit %d bytes)", messages.MaxStepName)
 	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()

@@ -177,11 +177,13 @@ func (s *Service) RedriveDead(ctx context.Context, request *connect.Request[mess
 	response := &messages.RedriveDeadResponse{}
 	err = s.eachLetter(ctx, op, request.Msg.Ids, func(ctx context.Context, group messages.GroupID, ids [][]byte) (*messages.Replies, error) {
 		return s.withoutSkipping(ctx, op, group, ids, func(ids [][]byte) (*messages.Replies, error) {
-			command := &messages.RedriveDead{Ids: ids, Owner: owner}
-			if request.Msg.DryRun {
-				return s.dryRunRedrive(ctx, group, command)
-			}
-			return s.proposed(ctx, group, command)
+			return s.withSuccessors(ctx, op, ids, func(ids [][]byte, successor string) (*messages.Replies, error) {
+				command := &messages.RedriveDead{Ids: ids, Owner: owner, Successor: successor}
+				if request.Msg.DryRun {
+					return s.dryRunRedrive(ctx, group, command)
+				}
+				return s.proposed(ctx, group, command)
+			})
 		})
 	}, func(id string, reply *messages.Reply) {
 		response.Redriven = append(response.Redriven, &messages.Redriven{Id: id, Call: calls.IDText(reply.GetEnqueued().GetId()), Error: reply.GetError(), Duplicate: reply.GetEnqueued().GetDuplicate()})

@@ -73,11 +73,11 @@ func (s *Service) GetHealth(ctx context.Context, request *connect.Request[messag
 	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	all, err := s.health(bounded, op, m.Sockets)
+	all, warnings, err := s.health(bounded, op, m.Sockets)
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, "")
 	}
-	report := &messages.HealthReport{Sockets: all}
+	report := &messages.HealthReport{Sockets: all, Warnings: warnings[:min(rows, len(warnings))], TotalWarnings: int32(len(warnings))}
 	for _, h := range all {
 		switch h.State {
 		case messages.HealthFailing:
@@ -96,10 +96,10 @@ func (s *Service) GetHealth(ctx context.Context, request *connect.Request[messag
 	return connect.NewResponse(report), nil
 }
 
-func (s *Service) health(ctx context.Context, op string, names []string) (all []*messages.SocketHealth, err error) {
+func (s *Service) health(ctx context.Context, op string, names []string) (all []*messages.SocketHealth, warnings []*messages.SocketWarning, err error) {
 	sc, err := s.scopeOf(ctx, op, names)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	r, activity := s.newReader(), map[string]*messages.SocketActivity{}
 	since := metric.Floor(now(), metric.Minute) - (healthMinutes-1)*metric.Minute
@@ -112,7 +112,7 @@ func (s *Service) health(ctx context.Context, op string, names []string) (all []
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	err = s.reads.View(ctx, func(view kv.View, _ uint64) error {
 		paused, sockets := pausedProcessors(view), sc.sockets
@@ -122,12 +122,17 @@ func (s *Service) health(ctx context.Context, op string, names []string) (all []
 		for _, socket := range sockets {
 			a := cmp.Or(activity[socket.Id], &messages.SocketActivity{})
 			h := &messages.SocketHealth{Socket: socket.Name, Completed: a.Completed, Failed: a.Failed, Queued: a.Queued, Running: a.Running, OldestWait: a.OldestWait}
-			h.State, h.Reason = judge(a, paused[socket.GetSocket().Processor])
-			all = append(all, h)
+			why := paused[socket.GetSocket().Processor]
+			if why == "" && socket.GetSocket().CallsPaused {
+				why = "the socket is paused"
+			}
+			h.State, h.Reason = judge(a, why)
+			all, warnings = append(all, h), append(warnings, warningsOf(socket, a)...)
 		}
 		return nil
 	})
-	return all, err
+	slices.SortFunc(warnings, compareWarnings)
+	return all, warnings, err
 }
 
 // pausedProcessors returns the IDs of the processors that have been told not to run calls, each

@@ -2,7 +2,6 @@ package objects
 
 import (
 	"context"
-	"errors"
 	"regexp"
 	"slices"
 
@@ -87,7 +86,7 @@ func (o *Service) protectCode(ctx context.Context, op string, processor *message
 	if update.Functions = slices.Concat(update.Functions, retired); force {
 		return nil
 	}
-	return o.refuseStateLoss(ctx, op, processor, update.Functions)
+	return o.withForcedLoss(ctx, o.refuseStateLoss(ctx, op, processor, update.Functions), processor, update.Functions)
 }
 
 // neededByPins returns the functions that new code lacks and that pinned calls or workflows may need,
@@ -139,12 +138,11 @@ func (o *Service) refuseStateLoss(ctx context.Context, op string, processor *mes
 		return err
 	}
 	for _, class := range classes {
-		query := &messages.ActorsQuery{Processor: processor.Id, Class: class, Rows: 1}
-		response, err := o.queryLatest(ctx, &messages.QueryRequest{Group: processor.GetProcessor().Partition, Query: &messages.QueryRequest_Actors{Actors: query}})
-		if err != nil && !errors.Is(err, messages.NotFound) { // a partition learns of a class from its first socket
+		total, err := o.countActors(ctx, processor, class)
+		if err != nil {
 			return err
 		}
-		if total := response.GetActors().GetTotal(); total > 0 {
+		if total > 0 {
 			refusal := messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "removing class %s would delete the state of %s (instances of that class)", class, rpc.Count(total, "actor"))
 			if len(functions) == 0 {
 				return refusal.WithHint("use --force to delete the state too")
@@ -246,10 +244,11 @@ func (o *Service) refuseLoss(ctx context.Context, name string, functions []*mess
 		return err
 	}
 	if len(retired) > 0 {
-		return messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "the new code removes the function %s, which may still be needed by %s in progress", retired[0].Name, by).
+		refusal := messages.Errorf(messages.Conflict, op, subjectOf(processor.Kind, processor.Name), "the new code removes the function %s, which may still be needed by %s in progress", retired[0].Name, by).
 			WithHint("keep the function and its socket until those calls complete, or use --force")
+		return o.withForcedLoss(ctx, refusal, processor, functions)
 	}
-	return o.refuseStateLoss(ctx, op, processor, functions)
+	return o.withForcedLoss(ctx, o.refuseStateLoss(ctx, op, processor, functions), processor, functions)
 }
 
 // queryLatest performs a linearizable read of a partition.

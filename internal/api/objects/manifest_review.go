@@ -3,6 +3,7 @@ package objects
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/model"
@@ -28,7 +29,8 @@ func (o *Service) ReviewManifest(ctx context.Context, review Review) error {
 	}
 	if !review.Staged.Force {
 		var refusal *messages.Error
-		if err := o.refuseStateLoss(ctx, "update", review.Processor, functions); errors.Is(err, messages.Conflict) && errors.As(err, &refusal) {
+		err := o.withForcedLoss(ctx, o.refuseStateLoss(ctx, "update", review.Processor, functions), review.Processor, slices.Concat(functions, retired))
+		if errors.Is(err, messages.Conflict) && errors.As(err, &refusal) {
 			verdict.Refusal = refusal.Info()
 		} else if err != nil {
 			return err

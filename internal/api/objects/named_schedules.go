@@ -183,16 +183,13 @@ func (o *Service) queryNamed(ctx context.Context, group messages.GroupID, q *mes
 
 // refuseScheduleLoss rejects the deletion of sockets that have named schedules.
 func (o *Service) refuseScheduleLoss(ctx context.Context, op string, sockets ...*messages.Object) error {
-	if o.cluster.Level() < messages.LevelNamedSchedules {
-		return nil
-	}
 	for _, socket := range sockets {
-		page, err := o.queryNamed(ctx, messages.GroupID(socket.GetSocket().GetPartition()), &messages.NamedSchedulesQuery{Sockets: []string{socket.Id}})
+		total, err := o.countSchedules(ctx, socket)
 		if err != nil {
 			return err
 		}
-		if total := page.GetTotal(); total > 0 {
-			return messages.Errorf(messages.Conflict, op, subjectOf(socket.Kind, socket.Name), "deleting the socket %s would delete its %s", socket.Name, rpc.Count(int64(total), "named schedule")).
+		if total > 0 {
+			return messages.Errorf(messages.Conflict, op, subjectOf(socket.Kind, socket.Name), "deleting the socket %s would delete its %s", socket.Name, rpc.Count(total, "named schedule")).
 				WithHint("use --force to delete the schedules too")
 		}
 	}

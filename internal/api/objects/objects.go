@@ -132,7 +132,7 @@ func (o *Service) Delete(ctx context.Context, request *connect.Request[messages.
 	}
 	if !m.Force {
 		if err := o.refuseNonEmpty(bounded, op, object); err != nil {
-			return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
+			return nil, rpc.Annotate(ctx, o.withForcedLoss(bounded, err, object, nil), op, subjectOf(m.Kind, m.Name))
 		}
 	}
 	response, err := o.change(bounded, &messages.Delete{Kind: m.Kind, Name: object.Id, Force: m.Force, NewOwner: m.NewOwner})
@@ -141,7 +141,7 @@ func (o *Service) Delete(ctx context.Context, request *connect.Request[messages.
 		// its answer lost, or somebody else deleted it. It is gone, as asked.
 		response, err = &messages.ObjectResponse{Object: model.Redacted(object)}, nil
 	}
-	return rpc.Respond(response, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name)))
+	return rpc.Respond(response, rpc.Annotate(ctx, o.withForcedLoss(bounded, err, object, nil), op, subjectOf(m.Kind, m.Name)))
 }
 
 func (o *Service) Inspect(ctx context.Context, request *connect.Request[messages.InspectRequest]) (*connect.Response[messages.InspectResponse], error) {

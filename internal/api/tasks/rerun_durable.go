@@ -23,7 +23,11 @@ func (w *Workflows) rerunDurable(ctx context.Context, op string, old *messages.C
 	home := messages.CallIDFrom(old.Id).Partition()
 	call := &messages.Enqueue{Id: messages.NewCallID(key, home, 0).Bytes(), Owner: owner,
 		Content: target.Fingerprint(fmt.Sprint(calls.IDText(old.Id), " ", m.FromTurn, " ", m.SameCode))}
-	enqueued, position, err := w.propose(ctx, home, &messages.RerunCall{Call: call, Of: old.Id, FromTurn: m.FromTurn, SameCode: m.SameCode})
+	successor, err := w.Calls.Successor(ctx, op, old)
+	if err != nil {
+		return nil, err
+	}
+	enqueued, position, err := w.propose(ctx, home, &messages.RerunCall{Call: call, Of: old.Id, FromTurn: m.FromTurn, SameCode: m.SameCode, Successor: successor})
 	if err != nil {
 		return nil, err
 	}

@@ -15,10 +15,10 @@ func KeepTick(ctx *apply.Context, rec, old *call.Record) {
 }
 
 // RerunSameCode repeats a call that is not durable on the commit of its last attempt. The ID in e must be unused.
-func RerunSameCode(ctx *apply.Context, old *call.Record, e *messages.Enqueue) (*messages.Reply, *messages.Error) {
+func RerunSameCode(ctx *apply.Context, old *call.Record, e *messages.Enqueue, successor string) (*messages.Reply, *messages.Error) {
 	const op = "rerun"
 	id, subject := messages.CallIDFrom(e.Id), "call "+old.ID().String()
-	k, args := ctx.MustSocket(old.Socket), call.Arguments(ctx.Tx, old)
+	k, args := SocketOrSuccessor(ctx, old.Socket, successor), call.Arguments(ctx.Tx, old)
 	if k.Stage != socket.Open {
 		return nil, messages.Errorf(messages.NotFound, op, subject, "socket %s no longer exists", old.Name)
 	}

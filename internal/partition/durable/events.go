@@ -6,6 +6,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/state/call"
+	"github.com/elasticcode/flow/internal/partition/state/dead"
 	"github.com/elasticcode/flow/internal/partition/state/inbox"
 	"github.com/elasticcode/flow/internal/partition/state/journal"
 	"github.com/elasticcode/flow/internal/partition/state/keyed"
@@ -43,13 +44,36 @@ func receiver(ctx *apply.Context, op string, rec *call.Record, m *messages.Answe
 	}
 	switch {
 	case stateindex.Of(to.State) != stateindex.Open:
-		return nil, messages.Errorf(messages.Conflict, op, subject, "the call has already ended")
+		return nil, hasEnded(ctx, op, subject, to)
 	case to != rec && (ctx.Partition.Level < messages.LevelAsks || !to.Kind.Durable()):
 		return nil, messages.Errorf(messages.Conflict, op, subject, "this call does not run on its own: it is a duplicate that was merged into call %s", to.ID()).WithHint("send the answer to that call instead")
 	case to.Owner != rec.Owner && !m.AnyOwner:
 		return nil, messages.Errorf(messages.Denied, op, subject, "the call has joined a call of another user, and answering that needs the permission RUN_TASK on event:%s", m.Event)
 	}
 	return to, nil
+}
+
+// maxFollowedReruns limits the reruns that hasEnded follows.
+const maxFollowedReruns = 64
+
+// hasEnded returns the error for an answer to an ended call. It names the call's latest rerun, because
+// an idempotency key still leads to the original.
+func hasEnded(ctx *apply.Context, op, subject string, rec *call.Record) *messages.Error {
+	latest := rec.ID()
+	for range maxFollowedReruns {
+		next := dead.RedrivenID(latest, ctx.Group) // a redrive with edited arguments copies no journal
+		if h, ok := headOf(ctx, latest); ok && !h.Again.IsZero() {
+			next = h.Again
+		}
+		if _, ok := call.Find(ctx.Tx, next); !ok {
+			break
+		}
+		latest = next
+	}
+	if latest == rec.ID() {
+		return messages.Errorf(messages.Conflict, op, subject, "the call has already ended")
+	}
+	return messages.Errorf(messages.Conflict, op, subject, "the call has already ended, and was rerun as call %s", latest).WithHint("send the answer to that call instead")
 }
 
 func leaderOf(ctx *apply.Context, follower *call.Record) *call.Record {

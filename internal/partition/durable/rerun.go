@@ -37,7 +37,7 @@ func Rerun(ctx *apply.Context, m *messages.RerunCall) (*messages.Reply, *message
 		return reply, refusal
 	}
 	if m.SameCode && !old.Kind.Durable() && ctx.Partition.Level >= messages.LevelSameCode {
-		return calls.RerunSameCode(ctx, old, m.Call)
+		return calls.RerunSameCode(ctx, old, m.Call, m.Successor)
 	}
 	return Again(ctx, old, m)
 }

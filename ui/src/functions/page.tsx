@@ -23,6 +23,7 @@ import { href, Link, setQuery, useQueryFlag, useRoute } from "../router";
 import { CodeRunPanel, RunPanel } from "../run/panel";
 import { FunctionOverview } from "./overview";
 import { Settings, Triggers } from "./settings";
+import { Warnings } from "./warnings";
 
 const tabs = { "": "Overview", runs: "Runs", logs: "Logs", code: "Code", triggers: "Triggers", settings: "Settings" };
 
@@ -41,7 +42,8 @@ function Details({ data }: { data: ObjectResponse }) {
   const flow = useLive("Objects/Topology", { around: name, depth: 1 }, 3000).data;
   const socket = flow?.sockets?.find((one) => one.name === name);
   const processor = useLive("Objects/List", socket && { kind: "KIND_PROCESSOR", filter: `name=${socket.processor}` }, 5000).data?.objects?.find(({ id }) => id === spec.processor);
-  const health = useLive("Metrics/GetHealth", { sockets: [name] }, 3000).data?.sockets?.[0];
+  const report = useLive("Metrics/GetHealth", { sockets: [name] }, 3000).data;
+  const health = report?.sockets?.[0];
   const task = data.related?.find((o) => o.task);
   const { act, problem } = useAction();
   const action = socket?.status === "paused" ? "resume" : socket?.status === "stopped" ? "start" : "pause";
@@ -54,12 +56,18 @@ function Details({ data }: { data: ObjectResponse }) {
           <HealthBadge of={health} />
           <Facts kind={spec.kind && functionKinds[spec.kind]?.name} processor={processor} />
           <div className="actions">
+            <ActionButton
+              permission="UPDATE_SOCKET" on={name} title="A paused function accepts calls, but starts none"
+              onClick={() => act(callApi("Objects/Update", { kind: "KIND_SOCKET", name, object: { socket: { callsPaused: !spec.callsPaused } }, fields: ["socket.calls_paused"] }))}
+            >
+              {spec.callsPaused ? "Resume function" : <><IconPause /> Pause function</>}
+            </ActionButton>
             {socket && (
               <ActionButton
                 permission={`${action.toUpperCase()}_PROCESSOR`} on={socket.processor} title={`Applies to all functions of processor ${socket.processor}`}
                 onClick={() => act(callApi("Objects/Control", { processor: socket.processor, action }))}
               >
-                {action === "pause" ? <><IconPause /> Pause</> : action === "start" ? "Start" : "Resume"}
+                {action === "pause" ? "Pause" : action === "start" ? "Start" : "Resume"} processor
               </ActionButton>
             )}
             {tab !== "code" && (
@@ -78,6 +86,7 @@ function Details({ data }: { data: ObjectResponse }) {
           </div>
           {tab === "" && <RangePicker />}
         </div>
+        {tab === "" && <Warnings socket={name} warnings={report?.warnings} />}
         {tab === "" && socket && <LongestWait socket={socket} />}
         {tab === "" && <FunctionOverview name={name} health={health} processor={processor} />}
         {tab === "runs" && <Runs name={name} />}

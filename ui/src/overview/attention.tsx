@@ -54,6 +54,14 @@ function failures(failing: SocketHealth[], groups: DeadGroup[], since: string): 
   });
 }
 
+/** transferProblem returns an item for a sink or source that is failing, or for a source that has paused itself. */
+function transferProblem({ id, name, sink, source }: ObjectJSON): Item[] {
+  const item = { key: `transfer ${id}`, icon: IconWarning, tone: "bad", action: "View" } as const;
+  if (sink?.failing) return [{ ...item, title: `Sink ${name} is failing`, detail: sink.error ?? "", to: href("/sinks") }];
+  const { state, reason = "" } = source?.report ?? {};
+  return state === "failing" || (state === "paused" && !source?.paused) ? [{ ...item, title: `Source ${name} is ${state}`, detail: reason, to: href("/sources") }] : [];
+}
+
 /** useAttention returns the causes for attention. The heading and the list both use it, so that they agree. */
 function useAttention() {
   const report = useLive("Metrics/GetHealth", { rows: 20 }, 3000);
@@ -62,6 +70,9 @@ function useAttention() {
   const processorList = useLive("Objects/List", { kind: "KIND_PROCESSOR" }, 5000);
   const scheduleList = useLive("Objects/ListSchedules", {}, 15_000);
   const network = useLive("Objects/GetNetwork", {}, 3000);
+  const sinks = useLive("Objects/List", { kind: "KIND_SINK" }, 15_000).data?.objects ?? [];
+  const sources = useLive("Objects/List", { kind: "KIND_SOURCE" }, 15_000).data?.objects ?? [];
+  const { warnings = [], totalWarnings = 0 } = report.data ?? {};
   const [health, awaiting, processors, schedules] = [report.data?.sockets ?? [], approvals.data, processorList.data?.objects ?? [], scheduleList.data?.schedules ?? []];
   const deployments = useLive("Objects/List", processors.some((p) => p.processor?.serving) ? { kind: "KIND_DEPLOYMENT" } : undefined, 5000).data?.objects ?? [];
   const failed = failures(health.filter(({ state }) => state === "failing"), dead.data?.groups ?? [], since);
@@ -71,6 +82,10 @@ function useAttention() {
       { key: `node ${id}`, icon: IconWarning, tone: "bad", title: `Node ${name} is down`, detail: "", action: "View", to: href("/nodes") }
     )),
     ...processors.filter((p) => p.processor?.serving || p.status === "failed").map((p) => rollout(p, deployments)),
+    ...[...sinks, ...sources].flatMap(transferProblem),
+    ...warnings.map(({ socket, kind, reason = "" }): Item => (
+      { key: `${kind} ${socket}`, icon: IconWarning, tone: "warn", title: `${socket} is ${kind}`, detail: reason, action: "Inspect", to: href("/functions", { name: socket }) }
+    )),
     ...(awaiting?.calls ?? []).map(({ id, socket, awaits }): Item => (
       { key: `approval ${id}`, icon: IconApproval, tone: "warn", title: `${socket || "A workflow"} awaits approval`, detail: `waiting for event “${awaits?.[0]?.event}”`, action: "Review", to: href(`/calls/${id}`) }
     )),
@@ -85,7 +100,7 @@ function useAttention() {
   const { failing = 0, backlog = 0 } = report.data ?? {};
   // The responses list only the first approvals and unhealthy functions.
   const otherApprovals = Number(awaiting?.total ?? 0) - (awaiting?.calls?.length ?? 0);
-  const otherFunctions = failing + backlog - health.filter(({ state }) => state === "failing" || state === "backlog").length;
+  const otherFunctions = totalWarnings - warnings.length + failing + backlog - health.filter(({ state }) => state === "failing" || state === "backlog").length;
   // A request that the user may not send does not delay the others.
   const loaded = [report, dead, approvals, processorList, scheduleList, network].every(({ data, error }) => data || (error && !error.temporary));
   return { items, otherApprovals, otherFunctions, total: items.length + otherApprovals + otherFunctions, failing, backlog, loaded, since, failedToday: dead.data?.total };
@@ -103,7 +118,7 @@ export function Headline() {
   return <h1>{clauses.length > 0 ? new Intl.ListFormat("en").format(clauses) : loaded ? "Nothing needs attention" : "Overview"}</h1>;
 }
 
-/** Attention lists failures, nodes that are down, failed rollouts, approvals, backlogs and skipped schedule ticks. */
+/** Attention lists failures, nodes that are down, failed rollouts, warnings, approvals, backlogs and skipped schedule ticks. */
 export function Attention() {
   const { items, otherApprovals, otherFunctions, total, loaded, since, failedToday } = useAttention();
   const [shown, more] = useLimit(items, 5);

@@ -13,7 +13,7 @@ export function Remedy({ cause = "", socket: { name, processor } }: { cause: str
   const remedies: Record<string, [string, string]> = {
     turn: [code, `Add slots to ${processor}`], no_slot: [code, `Add slots to ${processor}`], paused: [code, `Resume ${processor}`], stopped: [code, `Start ${processor}`],
     build_failed: [code, "View the build error"], no_worker: [code, `View the status of ${processor}`], no_cpu: [nodes, "View CPU usage"], host_gone: [nodes, "View nodes"],
-    gate: [href("/flows", { at: name }), "View the gate's inputs"],
+    gate: [href("/flows", { at: name }), "View the gate's inputs"], socket_paused: [href("/functions", { name }), `Resume ${name}`],
   };
   const [to, label] = remedies[cause] ?? [];
   return to && <Link className="cure" to={to}>{label}</Link>;

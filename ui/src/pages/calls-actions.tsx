@@ -2,7 +2,7 @@ import { useState } from "react";
 import { callApi } from "../api/client";
 import type { CallInfo, FindCallsRequest, ListCallsRequest } from "../api/messages";
 import { ActionButton } from "../common/action";
-import { ended } from "../common/call";
+import { ended, isDurable } from "../common/call";
 import { count } from "../common/count";
 import { download } from "../common/download";
 import { Bulk, type Done } from "./bulk";
@@ -37,6 +37,27 @@ async function cancel(ids: string[]): Promise<Done[]> {
   return (calls ?? []).map(({ state, error }) => (error || state === "cancelled" ? { error } : { error: { reason: `the call had already ${state}` } }));
 }
 
+async function retryNow(ids: string[]): Promise<Done[]> {
+  const { calls } = await callApi("Tasks/RetryCalls", { ids });
+  return (calls ?? []).map(({ retried, error }) => (error || retried ? { error } : { error: { reason: "the call was not waiting for a retry" } }));
+}
+
+/** RetryNow is the dialog that ends the retry delays of the targeted calls, and of the steps of durable calls. */
+export function RetryNow({ targets, close }: { targets: Targets; close: () => void }) {
+  const mayWait = (call: CallInfo) => call.attempts && (call.state === "queued" || (isDurable(call) && !ended(call.state)));
+  const collect = async (report: (found: number) => void, signal: AbortSignal) => {
+    const found: string[] = [];
+    for await (const calls of pages(targets, { unfinished: true }, false, signal)) report(found.push(...calls.filter(mayWait).map(({ id = "" }) => id)));
+    return found.reverse();
+  };
+  return (
+    <Bulk
+      title="Retry waiting calls now" collect={collect} work={retryNow} verb="Retry" past="retried" close={close}
+      question={(total) => (total === 0 ? "None of these calls is waiting for a retry." : `Up to ${count(total, "call")} will be retried without further delay. This adds no attempt, and rate limits still apply.`)}
+    />
+  );
+}
+
 /** lineOf formats a call as a line of JSON. The result is inserted verbatim to preserve every digit. */
 function lineOf({ id, socket, state, received, started, finished, error, resultSize, result }: CallInfo): string {
   const line = JSON.stringify({ id, socket, state, received, started, finished, error, resultSize });
@@ -45,7 +66,7 @@ function lineOf({ id, socket, state, received, started, finished, error, resultS
 
 /** CallActions cancels, retries or exports the targeted calls. `none` is true if the list is empty. */
 export function CallActions({ targets, filtered, none }: { targets: Targets; filtered: boolean; none: boolean }) {
-  const [doing, setDoing] = useState<"cancel" | "send" | "export">();
+  const [doing, setDoing] = useState<"cancel" | "send" | "now" | "export">();
   const close = () => setDoing(undefined);
   const { list, selected } = targets;
   const states = selected.length > 0 ? selected.map(({ state = "" }) => state) : list.unfinished ? ["queued"] : (list.states ?? ["queued", "failed"]);
@@ -69,6 +90,9 @@ export function CallActions({ targets, filtered, none }: { targets: Targets; fil
       <ActionButton permission="RUN_TASK" on={list.socket} aria-keyshortcuts="r" disabled={none || !states.some((state) => dead.includes(state))} title="Applies to failed and expired calls" onClick={() => setDoing("send")}>
         Retry…
       </ActionButton>
+      <ActionButton permission="RUN_TASK" on={list.socket} disabled={none || states.every(ended)} title="Applies to calls that are waiting for a retry" onClick={() => setDoing("now")}>
+        Retry now…
+      </ActionButton>
       <button disabled={none || states.every(ended)} title="Applies to unfinished calls" onClick={() => setDoing("cancel")}>
         Cancel…
       </button>
@@ -87,6 +111,7 @@ export function CallActions({ targets, filtered, none }: { targets: Targets; fil
           verb="Retry" past="retried" question={(total, accepted) => `${count(total, "call")} failed. ${accepted} will be retried once, oldest first.`} close={close}
         />
       )}
+      {doing === "now" && <RetryNow targets={targets} close={close} />}
       {doing === "export" && (
         <Bulk
           title="Export calls" collect={lines} batchSize={Infinity} work={async (all) => (download("calls.jsonl", all), all.map(() => ({})))} verb="Export" past="exported" close={close}

@@ -1,0 +1,35 @@
+package client
+
+import (
+	"context"
+
+	"connectrpc.com/connect"
+	"github.com/google/uuid"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
+)
+
+// RewindCall moves a durable call to the current code, and repeats its work from a socket or step on.
+// The call is rewound only once, even if the request must be resent.
+// Errors: NotFound, Invalid, Conflict (the call is unchanged), Deadline (the rewind is pending), Unavailable.
+func (c *Client) RewindCall(ctx context.Context, m *messages.RewindRequest) (*messages.RewindResponse, error) {
+	if m = proto.CloneOf(m); m.Key == "" {
+		m.Key = uuid.NewString()
+	}
+	ctx, end, cancel := limited(ctx, m.Timeout)
+	defer cancel()
+	return doAs(ctx, c, asks{end, true}, func(ctx context.Context, to *lane) (*messages.RewindResponse, error) {
+		request := proto.CloneOf(m)
+		request.Timeout = left(end)
+		return answer(to.journals.Rewind(ctx, connect.NewRequest(request)))
+	})
+}
+
+// RetryCalls ends the retry delay of up to 256 calls, and returns a result for each.
+// Errors: Invalid, Unavailable.
+func (c *Client) RetryCalls(ctx context.Context, ids []string) ([]*messages.RetriedCall, error) {
+	response, err := Ask(ctx, c, messagesconnect.TasksClient.RetryCalls, &messages.RetryCallsRequest{Ids: ids})
+	return response.GetCalls(), err
+}

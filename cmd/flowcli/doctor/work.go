@@ -1,0 +1,67 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxSockets limits the sockets that each check lists.
+const maxSockets = 20
+
+// Work describes the sockets, sinks and sources that need attention. All its findings are warnings.
+type Work struct {
+	Health    *messages.HealthReport // nil if unknown
+	Unhealthy []Finding              // sockets that are failing or have a backlog
+	Warnings  []Finding
+}
+
+// examineWork checks the sockets, sinks and sources. It omits what the user may not read.
+func examineWork(ctx context.Context, net *client.Client) (w Work) {
+	w.Health, _ = net.Health(ctx, &messages.GetHealthRequest{Rows: maxSockets})
+	for _, h := range w.Health.GetSockets() {
+		if state, ok := map[string]string{messages.HealthFailing: "failed", messages.HealthBacklog: "queued"}[h.State]; ok {
+			w.Unhealthy = append(w.Unhealthy, Finding{"socket " + h.Socket, Warn, h.Reason, "flowcli ls calls --socket " + h.Socket + " --state " + state})
+		}
+	}
+	for _, warning := range w.Health.GetWarnings() {
+		if warning.Kind != messages.WarningStalled { // examineStalled also has the reason
+			w.Warnings = append(w.Warnings, Finding{"socket " + warning.Socket, Warn, warning.Reason, fixOf(warning)})
+		}
+	}
+	if n := int(w.Health.GetTotalWarnings()) - len(w.Health.GetWarnings()); n > 0 {
+		w.Warnings = append(w.Warnings, Finding{"other sockets", Warn, fmt.Sprintf("warnings that are not listed: %d", n), ""})
+	}
+	w.Warnings = append(w.Warnings, examineStalled(ctx, net)...)
+	for _, kind := range []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_SOURCE} {
+		for o, err := range net.All(ctx, kind, "") {
+			if err != nil {
+				break
+			}
+			if what, problem := kind.Word()+" "+o.Name, transferProblem(o); problem != "" {
+				w.Warnings = append(w.Warnings, Finding{what, Warn, problem, "flowcli explain " + what})
+			}
+		}
+	}
+	return w
+}
+
+func fixOf(w *messages.SocketWarning) string {
+	if w.Kind == messages.WarningPaused {
+		return "flowcli socket resume " + w.Socket
+	}
+	return "fix the cause, then run: flowcli retry -s " + w.Socket + " --state queued"
+}
+
+// transferProblem returns why a sink or a source does not work, or "".
+func transferProblem(o *messages.Object) string {
+	switch report := o.GetSource().GetReport(); {
+	case o.GetSink().GetFailing() != 0:
+		return "failing: " + o.GetSink().Error
+	case report.GetState() == "failing", report.GetState() == "paused" && !o.GetSource().Paused:
+		return report.State + ": " + report.Reason
+	}
+	return ""
+}
