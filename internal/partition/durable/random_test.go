@@ -1,6 +1,8 @@
 package durable_test
 
 import (
+	"cmp"
+	"encoding/binary"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -49,6 +51,46 @@ func TestRandomProgramsKeepTheirPromises(t *testing.T) {
 	}
 }
 
+// TestRandomProgramsSurviveRewinds also rewinds the calls to random requests.
+func TestRandomProgramsSurviveRewinds(t *testing.T) {
+	var rewinds uint32
+	for seed := *firstSeed; seed < *firstSeed+cmp.Or(*seedCount, 6); seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			n := newNetwork(t, seed)
+			for _, g := range partitions {
+				n.do(g, &messages.SetFeatureLevel{Level: messages.LevelRewind})
+			}
+			for i := range 250 {
+				if n.randomStep(); i%5 == 0 {
+					n.rewind(n.calls[n.rng.IntN(len(n.calls))], fmt.Sprint(i))
+				}
+			}
+			n.runToEnd()
+			n.checkOutcomes()
+			for _, h := range n.calls {
+				rewinds += h.rewinds
+			}
+			n.checkRetention()
+		})
+	}
+	want(t, "some calls were rewound", rewinds > 0, true)
+}
+
+func (n *network) rewind(h *history, key string) {
+	names := []string{"F"}
+	for _, t := range n.journal(h.id).Turns {
+		for _, r := range t.Requests {
+			names = append(names, r.Target)
+		}
+	}
+	n.do(h.id.Partition(), &messages.RewindCall{Call: h.id.Bytes(), From: names[n.rng.IntN(len(names))], Key: key})
+}
+
+// isTrial reports whether an attempt repeats a committed turn, to test the code for a rewind.
+func (n *network) isTrial(s *messages.Start) bool {
+	return s.Turn.Upgrade && s.Turn.Turn.Number <= n.journal(s.JournalCall()).TotalTurns
+}
+
 // replica is a partition whose machine keeps its caches, and a twin that has none.
 type replica struct {
 	machine      partition.Machine
@@ -61,6 +103,7 @@ type replica struct {
 type history struct {
 	id            messages.CallID
 	round, tag    uint32
+	rewinds       uint32
 	commit        string         // of the round
 	planned       *messages.Turn // the turn that has not been committed
 	answers       [2][]string    // accepted, by event
@@ -82,11 +125,15 @@ type network struct {
 	pinned   map[messages.CallID]string
 	parents  map[messages.CallID]*history
 	seen     map[messages.CallID]bool // children whose outcome their parent has seen
+
+	seenIn    map[messages.CallID][2]uint32 // the round and the turn
+	discarded map[messages.CallID]bool      // children that were requested or first seen in a rewound turn
 }
 
 func newNetwork(t *testing.T, seed uint64) *network {
 	n := &network{t: t, rng: rand.New(rand.NewPCG(seed, 1)), now: AMomentAgo, replicas: map[messages.GroupID]*replica{},
-		pinned: map[messages.CallID]string{}, parents: map[messages.CallID]*history{}, seen: map[messages.CallID]bool{}}
+		pinned: map[messages.CallID]string{}, parents: map[messages.CallID]*history{}, seen: map[messages.CallID]bool{},
+		seenIn: map[messages.CallID][2]uint32{}, discarded: map[messages.CallID]bool{}}
 	for _, g := range partitions {
 		n.replicas[g] = &replica{machine: partition.Machine{Group: g, Supports: messages.FeatureLevel}, state: kv.NewMap(), twin: kv.NewMap(), boot: 1}
 		n.do(g, &messages.SetFeatureLevel{Level: []uint32{messages.LevelDurable, messages.LevelReplay2, messages.LevelReplay3}[seed/2%3]})
@@ -329,6 +376,12 @@ func (n *network) runStep(s *messages.Start, c *messages.Complete, stalls bool) 
 // checkTurn compares a turn with the call's earlier attempts.
 func (n *network) checkTurn(h *history, s *messages.Start) {
 	t := s.Turn
+	if t.Rewinds != h.rewinds {
+		h.rewinds, h.planned, h.tag, h.commit = t.Rewinds, nil, 0, ""
+	}
+	if n.isTrial(s) {
+		return
+	}
 	if h.planned != nil && !proto.Equal(h.planned, t.Turn) {
 		n.t.Fatalf("a repeated turn is %v, and was %v", t.Turn, h.planned)
 	}
@@ -350,7 +403,7 @@ func (n *network) checkTurn(h *history, s *messages.Start) {
 func (n *network) runTurn(h *history, s *messages.Start, c *messages.Complete) {
 	p, turns := newProgram(s), s.Turn.History
 	if len(turns) == 0 {
-		turns = n.journal(h.id).Turns
+		turns = n.journal(h.id).Turns[:s.Turn.Turn.Number-1]
 	}
 	for _, t := range turns {
 		if err := p.replay(t); err != nil {
@@ -363,6 +416,26 @@ func (n *network) runTurn(h *history, s *messages.Start, c *messages.Complete) {
 	c.Outcome, c.Changes = p.report(1 + n.rng.IntN(4))
 	args := n.get(h.id).Arguments.Positional
 	c.Result = args[len(args)-1]
+	if n.isTrial(s) {
+		recorded := n.journal(h.id).Turns
+		if n.do(h.id.Partition(), c); n.journal(h.id).UpgradeError == "" {
+			for _, t := range recorded[len(turns):] {
+				for _, r := range t.Requests {
+					n.discarded[messages.CallIDFrom(r.Call)] = true
+				}
+			}
+			for child, turn := range n.seenIn {
+				if n.parents[child] == h && turn[0] == s.Turn.Round && turn[1] >= s.Turn.Turn.Number {
+					n.discarded[child] = true
+				}
+			}
+		}
+		return
+	}
+	seed := s.Turn.Seed
+	if h.rewinds > 0 {
+		seed = binary.BigEndian.AppendUint32(slices.Clone(seed), h.rewinds)
+	}
 	want(n.t, "stale", n.do(h.id.Partition(), c).GetCompleted().Stale, false)
 	want(n.t, "stall", n.get(h.id).Stalled, "")
 
@@ -372,7 +445,7 @@ func (n *network) runTurn(h *history, s *messages.Start, c *messages.Complete) {
 	h.planned, h.tag, h.commit, h.cancelPending = nil, s.Attempt, s.Commit, h.cancelPending && !p.cancelled
 	for _, r := range c.Changes.Requests {
 		if r.Kind == messages.RequestKind_REQUEST_CALL && r.Rejected == nil {
-			child := messages.ChildID(h.id, s.Turn.Seed, r.Digest, 0, messages.GroupID(r.Partition))
+			child := messages.ChildID(h.id, seed, r.Digest, 0, messages.GroupID(r.Partition))
 			if n.parents[child] != nil {
 				n.t.Fatalf("two requests have the child %s", child)
 			}
@@ -382,8 +455,8 @@ func (n *network) runTurn(h *history, s *messages.Start, c *messages.Complete) {
 		}
 	}
 	for _, r := range p.requests {
-		if child := messages.CallIDFrom(r.Call); n.parents[child] == h && r.seen {
-			n.seen[child] = true
+		if child := messages.CallIDFrom(r.Call); n.parents[child] == h && r.seen && !n.seen[child] {
+			n.seen[child], n.seenIn[child] = true, [2]uint32{s.Turn.Round, s.Turn.Turn.Number}
 		}
 	}
 	consumed := h.consumed
@@ -438,7 +511,7 @@ func (n *network) checkOutcomes() {
 	for child, parent := range n.parents {
 		state := n.replicas[child.Partition()].state
 		place, ok := call.Find(state, child)
-		if !ok || call.At(state, place).State != IsFailed {
+		if !ok || call.At(state, place).State != IsFailed || n.discarded[child] {
 			continue
 		}
 		// A call that was forced to end cannot report which of its inputs it saw.
