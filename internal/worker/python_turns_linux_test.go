@@ -223,6 +223,9 @@ func TestPythonTurns(t *testing.T) {
 			t.Error(got)
 		}
 	})
+	run("a rewind discards the instance", func(t *testing.T) {
+		checkRewindDiscardsTheInstance(t, newJournal(s, "saga", "1"))
+	})
 	run("seeds", func(t *testing.T) {
 		j := newJournal(s, "seeds")
 		seed, _ := hex.DecodeString("6146ced53822c2f4b29eddae60727fc0")

@@ -27,8 +27,9 @@ type journal struct {
 	misses int
 
 	version       uint32 // of the replay rules
-	unreadAnswers bool   // as in the next turn
-	nextAnswer    int64  // likewise
+	rewinds       uint32
+	unreadAnswers bool  // as in the next turn
+	nextAnswer    int64 // likewise
 }
 
 // execute sends a work, and returns how it ended.
@@ -61,7 +62,7 @@ func (j *journal) attempt(upgrade bool, inputs ...*messages.TurnInput) (*Done, *
 	}
 	j.work.Attempt++
 	w := j.work
-	w.Turn = &messages.TurnStart{Turn: turn, Seed: messages.Seed(w.Call, j.round), Round: j.round, Tag: j.tag, Upgrade: upgrade, Version: j.version}
+	w.Turn = &messages.TurnStart{Turn: turn, Seed: messages.Seed(w.Call, j.round), Round: j.round, Rewinds: j.rewinds, Tag: j.tag, Upgrade: upgrade, Version: j.version}
 	for {
 		done := j.run(w)
 		if done.Miss == 0 {

@@ -166,7 +166,7 @@ func TestOrdersAreRewoundThroughAFailover(t *testing.T) {
 		for _, id := range ids[shop] {
 			l.WantText("the result of "+shop, l.Ended(id, "finished").GetResult(), `"old new home card"`)
 		}
-		l.WantCalls(shop+".reserve", 2*count)
+		l.WantText("the reservations of "+shop, fmt.Sprint(total(&messages.ListCallsRequest{Socket: shop + ".reserve"})), fmt.Sprint(2*count))
 	}
 }
 
