@@ -67,7 +67,12 @@ var socketColumns = standard(
 	reference("Processor", messages.Kind_KIND_PROCESSOR, func(o *messages.Object) string { return o.GetSocket().GetProcessor() }),
 	reference("Queue", messages.Kind_KIND_QUEUE, func(o *messages.Object) string { return o.GetSocket().GetQueue() }),
 	text("Task", func(o *messages.Object) string { return o.GetSocket().GetFunction() }),
-	status,
+	text("Status", func(o *messages.Object) string {
+		if o.GetSocket().GetCallsPaused() && !o.GetSocket().Deleting {
+			return "paused"
+		}
+		return o.Status
+	}),
 )
 
 var networkColumns = standard(

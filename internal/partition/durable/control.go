@@ -38,7 +38,7 @@ func Steer(ctx *apply.Context, rec *call.Record, m *messages.Steer) (*messages.R
 		current := currentCode(ctx, ctx.Processor(k.Config.Processor), rec).Commit
 		h.UpgradeError = ""
 		if !h.Upgrading && h.Pin != "" && (h.Pin != current || rec.Stalled != "") {
-			h.Upgrading, h.Rewind.From = true, ""
+			h.Upgrading = true
 			rec.Note(ctx.Now, call.Upgraded, workflows.By(m.By))
 		}
 	case m.Pause == rec.Paused && (m.Pause || rec.Stalled == ""):
@@ -87,7 +87,11 @@ func (Journals) Stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, re
 func stall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, reason string) {
 	reason = call.Cut(reason, maxReason)
 	if h.Trial != "" {
-		stallWithoutNode(ctx, k, rec, h, reason)
+		if h.TriesRewind() {
+			dropIdlePlan(h, ctx.Now)
+		} else {
+			stallWithoutNode(ctx, k, rec, h, reason)
+		}
 		unpin(ctx, k, h.Trial)
 		h.Trial, h.Upgrading, h.UpgradeError = "", false, reason
 		rec.Commit = h.Pin

@@ -380,6 +380,9 @@ func (n *network) checkTurn(h *history, s *messages.Start) {
 		h.rewinds, h.planned, h.tag, h.commit = t.Rewinds, nil, 0, ""
 	}
 	if n.isTrial(s) {
+		if len(h.planned.GetInputs()) == 0 {
+			h.planned = nil // a failed trial drops a turn that has nothing to do
+		}
 		return
 	}
 	if h.planned != nil && !proto.Equal(h.planned, t.Turn) {
@@ -414,6 +417,9 @@ func (n *network) runTurn(h *history, s *messages.Start, c *messages.Complete) {
 		n.t.Fatal(err)
 	}
 	c.Outcome, c.Changes = p.report(1 + n.rng.IntN(4))
+	for _, r := range c.Changes.Requests {
+		r.Target = cmp.Or(r.Target, fmt.Sprint("request ", r.Number)) // a name to rewind to
+	}
 	args := n.get(h.id).Arguments.Positional
 	c.Result = args[len(args)-1]
 	if n.isTrial(s) {

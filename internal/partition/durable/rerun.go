@@ -159,7 +159,8 @@ func findCode(ctx *apply.Context, p *processor.Processor, commit string) *messag
 // the replay makes it again, and the first new turn sends it.
 type source struct {
 	*journal.Head
-	turns []*messages.Turn // the last one has the inputs that no turn received
+	turns  []*messages.Turn // the last one has the inputs that no turn received
+	cancel uint32           // the number of the cancellation input, or 0
 
 	cut          uint32 // the first turn that is not copied
 	keepFailures bool   // failures that this turn received are delivered again, and not repeated
@@ -172,6 +173,16 @@ func (s *source) read(ctx *apply.Context) {
 		s.turns = append(s.turns, t)
 	}
 	s.turns = append(s.turns, &messages.Turn{Number: s.Turns + 1, Inputs: s.InputsAfter(ctx.Tx, s.Delivered, s.Inputs)})
+	if s.cancel = s.Cancel; s.cancel != 0 || ctx.Partition.Level < messages.LevelRewind {
+		return
+	}
+	for _, t := range s.turns { // the head of a rerun does not record a cancellation that was copied
+		for _, in := range t.Inputs {
+			if in.Kind == messages.InputKind_INPUT_CANCEL {
+				s.cancel = in.Number
+			}
+		}
+	}
 }
 
 // chooseCut sets the cut. Without fromTurn it is where the call went wrong, and it is an error if
@@ -187,7 +198,7 @@ func (s *source) chooseCut(state messages.CallState, fromTurn uint32, subject st
 	case failedIn != 0:
 		s.cut = failedIn
 	case state == messages.CallState_CANCELLED:
-		if s.cut = s.received(func(in *messages.TurnInput) bool { return in.Number == s.Cancel }); s.cut == 0 {
+		if s.cut = s.received(func(in *messages.TurnInput) bool { return in.Number == s.cancel }); s.cut == 0 {
 			s.cut = s.Turns + 1
 		}
 	}

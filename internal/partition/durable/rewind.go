@@ -139,6 +139,14 @@ func endTrial(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal
 	settle(ctx, k, rec, h)
 }
 
+// dropIdlePlan forgets the turn that a failed trial has planned, unless the call has a reason to run.
+func dropIdlePlan(h *journal.Head, now int64) {
+	planned := h.Next
+	if h.Next = (journal.Plan{}); hasTurn(h, now) {
+		h.Next = planned
+	}
+}
+
 // cancelCut cancels the children that a rewind waits for, from a request on. A timer continues with
 // those that do not fit in the command. It returns the number of children.
 func cancelCut(ctx *apply.Context, seq uint64, from uint32) int {

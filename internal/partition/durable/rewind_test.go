@@ -85,9 +85,11 @@ func TestFailedTrialOrDryRunKeepsTheJournal(t *testing.T) {
 		j := w.journal("f")
 		want(t, name, fmt.Sprint(j.Commit, " ", j.TotalTurns, j.Rewinds, j.UpgradeError != ""), "c1 4 0 true")
 
-		w.upgrade("f") // it must not resume the failed rewind
-		w.suspend(w.leased(ID("f")), awaits("paid"))
-		want(t, "turn of an upgrade", w.leased(ID("f")).Turn.Turn.Number, 6)
+		if name != "cancelled" {
+			w.wantSuspended("f")
+			w.upgrade("f") // it must not resume the failed rewind
+			want(t, "turn of an upgrade", w.turn("f").Turn.Turn.Number, 5)
+		}
 	}
 }
 
@@ -159,4 +161,16 @@ func TestAnswerToAnEndedCallNamesItsLatestRerun(t *testing.T) {
 	w.fail(w.turn("g"))
 	w.Do(rerunOf("g", "h", 1))
 	w.Refuse(messages.Conflict, "rerun as call "+ID("h").String(), answerOf("f", "paid", "1", ""))
+}
+
+func TestRerunOfARerunResumesBeforeTheCopiedCancellation(t *testing.T) {
+	w := rewindWorld(t)
+	w.suspend(w.begin("f"), awaits("paid"))
+	w.Cancel("f")
+	w.suspend(w.turn("f", "cancel"), &messages.Changes{Deadline: w.Now})
+	w.end(w.turn("f"), messages.Outcome_TURN_CANCELLED, &messages.Changes{})
+	w.Do(rerunOf("f", "g", 3))
+	w.end(w.turn("g"), messages.Outcome_TURN_CANCELLED, &messages.Changes{})
+	w.Do(rerunOf("g", "h", 0))
+	want(t, "turn", w.turn("h").Turn.Turn.Number, 2)
 }

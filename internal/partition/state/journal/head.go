@@ -148,6 +148,9 @@ func (h *Head) Save(tx kv.Tx) {
 	if h.StalledSteps {
 		flags |= hasStalledSteps
 	}
+	if !h.Upgrading {
+		h.Rewind.From = "" // a later upgrade must not repeat the rewind
+	}
 	if h.Rewind != (Rewind{}) {
 		flags |= hasRewind
 	}

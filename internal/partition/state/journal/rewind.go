@@ -12,7 +12,7 @@ import (
 type Rewind struct {
 	Count uint32 // completed rewinds, in all rounds
 	Key   string // the idempotency key of the request
-	From  string // the socket or step; empty after an ordinary upgrade
+	From  string // the socket or step; stored only while the rewind is pending
 	Cut
 
 	Stopping uint32 // cancelled children that have not ended; 0 until the replay has succeeded
