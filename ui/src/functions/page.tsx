@@ -121,7 +121,7 @@ function LongestWait({ socket }: { socket: FlowSocket }) {
     <p className={`headline ${causeTone(cause)}`}>
       <Text>{text}</Text> <span className="muted">·&nbsp;<Since at={since} /></span>
       {target && <Link className="cure" to={href("/flows", { at: target })}>Go to {target}</Link>}
-      <Remedy cause={cause} socket={socket} />
+      {cause !== "socket_paused" && <Remedy cause={cause} socket={socket} />}
     </p>
   );
 }
