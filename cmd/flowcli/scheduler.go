@@ -35,8 +35,8 @@ func newScheduler(c *cli) *cobra.Command {
 // newWorker returns pyfi's alias for `ls workers`.
 func newWorker(c *cli) *cobra.Command {
 	cmd := listing(c, thingOf(messages.Kind_KIND_WORKER), "List workers")
-	argv.Guess(cmd, "to run the app that is installed here, use flow-node worker with the same flags", "--app", "--celery", "--django")
 	otherWords(c, cmd, "nodes start workers automatically, up to the processor's concurrency; to change it, run: flowcli update processor -n NAME -w NUMBER")
+	argv.Guess(cmd, "to run the app that is installed here, use flow-node worker with the same flags", "--app", "--celery", "--django")
 	return cmd
 }
 
