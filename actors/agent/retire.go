@@ -60,13 +60,16 @@ func (a *Agent) preparePins(ctx context.Context, processors map[string]*messages
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(processors)) {
+		if messages.IsVersion(processors[id].ResolvedCommit) {
+			continue // an external node has no other code
+		}
 		response, err := a.partitions.Query(ctx, &messages.QueryRequest{Group: processors[id].Partition,
 			Query: &messages.QueryRequest_Pins{Pins: &messages.PinsQuery{Processor: id}}})
 		if err != nil {
 			a.system.Log.Debug("cannot list pinned code", "processor", id, "error", err)
 		}
 		for _, pin := range response.GetPins() {
-			if !messages.CanPrepare(processors[id].ResolvedCommit, pin.Code.GetCommit()) {
+			if messages.IsVersion(pin.Code.GetCommit()) {
 				continue
 			}
 			p := proto.CloneOf(processors[id])

@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"debug/buildinfo"
 	"fmt"
 	"os"
 	"os/exec"
@@ -65,7 +66,18 @@ func installedProgram(dir, name string) (*InstalledApp, error) {
 	}
 	hash, err := sourceFiles{"program": program}.hash()
 	return &InstalledApp{messages.Environment{Language: messages.Go, App: messages.AppGo, Edition: goEdition,
-		Interpreter: program, Dir: dir, Module: "./" + filepath.Base(program)}, hash}, err
+		Interpreter: program, Dir: dir, Module: mainPackage(program)}, hash}, err
+}
+
+// mainPackage returns the folder of a program's main package within its module, so that flowcli can find
+// the source. If the program does not record that folder, its own name stands in.
+func mainPackage(program string) string {
+	if info, err := buildinfo.ReadFile(program); err == nil && info.Main.Path != "" {
+		if folder, ok := strings.CutPrefix(info.Path, info.Main.Path); ok {
+			return "." + folder
+		}
+	}
+	return "./" + filepath.Base(program)
 }
 
 func installedNodeJS(ctx context.Context, dir string, p *messages.Processor) (*InstalledApp, error) {
