@@ -167,7 +167,7 @@ func (w *workerNode) open(ctx context.Context, c *closers, level uint32) (err er
 		peers = "tunnels to " + strings.Join(w.config.Join, " or ")
 	}
 	if e := w.config.External; e != nil {
-		w.say("external node with version %s of %s, probes on http://%s, %s", e.Version, e.Module, join(w.config.Bind, port), peers)
+		w.say("external node with version %s, probes on http://%s, %s", e.Version, join(w.config.Bind, port), peers)
 		return nil
 	}
 	w.say("worker node with its API on http://%s, %s, data in %s", w.info.ApiAddress, peers, w.place.path)

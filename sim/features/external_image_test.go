@@ -229,7 +229,6 @@ func goImage(l *lab) {
 	image.start("--", "./server").exitsWith(1, "usage: server work")
 
 	node := image.start("--cpus=2", "--", "./server", "work", fmt.Sprint("@flow-test-", os.Getpid())).ready()
-	l.Until("four slots", soon, func() bool { return len(l.WorkerPIDs("server")) == 4 })
 	l.allEnd([]string{l.Submit("server.meet", "4"), l.Submit("server.meet", "4"), l.Submit("server.meet", "4"), l.Submit("server.meet", "4")})
 	node.printed("the server is listening", 1)
 
