@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -22,7 +23,11 @@ func (b *builder) load(ctx context.Context, e *environment, env messages.Environ
 	if worker, err = awaitImport(ctx, b.workers, env, nil); err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("load the app: %w", ctx.Err())
 	}
-	ended(err)
+	if ended(err); err == nil { // no spawn command shows these
+		for _, warning := range slices.Concat(env.Notes, worker.loaded.Manifest.GetWarnings()) {
+			b.system.Log.Warn("the app has a warning", "warning", warning)
+		}
+	}
 	return worker, env.Sharing == sharing, err
 }
 
