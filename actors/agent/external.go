@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -22,6 +23,8 @@ func (b *builder) load(ctx context.Context, e *environment, env messages.Environ
 	ended := b.onLoad()
 	if worker, err = awaitImport(ctx, b.workers, env, nil); err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("load the app: %w", ctx.Err())
+	} else if exit := new(messages.Error); env.Language == messages.Go && errors.Is(err, messages.Invalid) && errors.As(err, &exit) && exit.Op == startWorkerOp {
+		err = fmt.Errorf("%s ended before flow.Main was ready: %s", env.Interpreter, exit.Reason)
 	}
 	if ended(err); err == nil { // no spawn command shows these
 		for _, warning := range slices.Concat(env.Notes, worker.loaded.Manifest.GetWarnings()) {

@@ -14,6 +14,8 @@ const (
 	// trialStays is how long the worker of a trial waits for the first slot that changes to its code.
 	// That slot needs no start then: calls go on, however slowly the module is imported.
 	trialStays = 15 * time.Second
+
+	startWorkerOp = "start a worker of module"
 )
 
 // try starts a worker with an environment, beside the slots, and gives it once it has
@@ -54,9 +56,9 @@ func awaitImport(limited context.Context, workers Workers, env messages.Environm
 		e.drop()
 	}
 	if limited.Err() != nil {
-		return nil, messages.Errorf(messages.Deadline, "start a worker of module", env.Module, "importing the module timed out after %v", trialLimit)
+		return nil, messages.Errorf(messages.Deadline, startWorkerOp, env.Module, "importing the module timed out after %v", trialLimit)
 	}
-	return nil, messages.Errorf(messages.Invalid, "start a worker of module", env.Module, "%s", e.exit.why())
+	return nil, messages.Errorf(messages.Invalid, startWorkerOp, env.Module, "%s", e.exit.why())
 }
 
 // why is the reason of an end, with the last words.

@@ -226,7 +226,7 @@ func goImage(l *lab) {
 	build.Env, build.Stderr = append(os.Environ(), "CGO_ENABLED=0"), os.Stderr
 	l.Must(build.Run())
 	l.CLI("update", "processor", "server", "-w", "4", "--call-cpus", "0.5")
-	image.start("--", "./server").exitsWith(1, "usage: server work")
+	image.start("--", "./server").exitsWith(1, "ended before flow.Main was ready: exited with status 1")
 
 	node := image.start("--cpus=2", "--", "./server", "work", fmt.Sprint("@flow-test-", os.Getpid())).ready()
 	l.allEnd([]string{l.Submit("server.meet", "4"), l.Submit("server.meet", "4"), l.Submit("server.meet", "4"), l.Submit("server.meet", "4")})
