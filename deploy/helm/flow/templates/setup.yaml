@@ -45,6 +45,11 @@ spec:
           flowcli add privilege -u {{ . }} -n READ_NODE
           exists token "$(cut -d_ -f2 /etc/flow/{{ . }}/token)" || flowcli token add -u {{ . }} --for-ever --from-file /etc/flow/{{ . }}/token >/dev/null
           {{- end }}
+          {{- range $name, $pool := include "flow.pools" . | fromYaml }}
+          {{- if and $pool.external (int $pool.maxReplicas) }}
+          flowcli add privilege -u keda -n READ_PROCESSOR --on {{ $pool.external.processor | default $name }}
+          {{- end }}
+          {{- end }}
           {{- with include "flow.backupCommands" $backup }}{{ . | nindent 10 }}{{ end }}
           flowcli logout
       volumeMounts:
