@@ -63,7 +63,8 @@ func (i *Installation) Prepare(_ context.Context, p *messages.Processor, _ func(
 		return messages.Environment{}, messages.Errorf(messages.NotFound, "prepare", p.ResolvedCommit, "this external node has only version %s", e.Commit)
 	}
 	e.Env, e.Secrets, e.SecretFiles = unsetHere(slices.Concat(e.Env, p.Env)), unsetHere(p.Secrets), unsetHere(p.SecretFiles)
-	e.AppPrefix = p.AppPrefix
+	e.AppPrefix, e.EarlyVariables = p.AppPrefix, true
+	e.Root = "" // functions run in the node's directory, wherever the table is
 	return e, nil
 }
 

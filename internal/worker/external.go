@@ -4,14 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/elasticcode/flow/internal/gosdk"
 	"github.com/elasticcode/flow/messages"
 )
-
-// externalExitGrace is how long an idle worker may clean up when its external node exits.
-const externalExitGrace = 5 * time.Second
 
 // External configures the launcher of an external node. Its workers start in the app's directory, with
 // the node's variables.

@@ -87,8 +87,7 @@ type hello struct {
 
 	Root string `json:"root,omitempty"` // the working directory of functions; empty: the worker's own directory
 
-	// Home is set on an external node. It is the worker's own directory, in which other workers start.
-	Home string `json:"home,omitempty"`
+	External bool `json:"external,omitempty"` // the node is an external node
 
 	Memory int64 `json:"memory,omitempty"` // the node's --worker-memory in bytes
 

@@ -265,11 +265,7 @@ func (l *Launcher) Close() error {
 	}
 	l.mu.Unlock()
 	for _, p := range running {
-		if l.config.External != nil { // its shared process outlasts the slots
-			p.Terminate(externalExitGrace)
-		} else {
-			p.shutDown()
-		}
+		p.shutDown()
 	}
 	for _, p := range running {
 		<-p.Ended()

@@ -162,7 +162,7 @@ func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, er
 	argv := append([]string{env.Interpreter}, p.launcher.runs(env)...)
 	variables := environment(inherited(os.Environ(), p.launcher.config.Inherit, env.Apart), env.Interpreter, p.mark)
 	if external := p.launcher.config.External; external != nil {
-		argv, variables = append(argv, external.Arguments...), append(externalEnvironment(env, p.mark), startDirVariable+"="+env.Dir)
+		argv, variables = append(argv, external.Arguments...), externalEnvironment(env, p.mark)
 	}
 	if api := p.launcher.config.API; api != "" {
 		variables = append(variables, "FLOW_API="+api)
@@ -316,7 +316,7 @@ func (p *Process) greets(env messages.Environment) hello {
 		h.Memory = p.groups.bounds.Memory
 	}
 	if p.launcher.config.External != nil {
-		h.Home, env.Root = p.dir, ""
+		h.External, h.Root = true, env.Dir
 	}
 	return h.withCode(env)
 }

@@ -27,7 +27,7 @@ const { Strays } = require('./strays.cjs');
  * @typedef {import('./pipe.cjs').Answer} Answer
  * @typedef {import('./strays.cjs').Origin} Origin
  * @typedef {Runner} AnyRunner
- * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, dir?: string, root?: string, home?: string, log_marks?: boolean, checked?: boolean, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
+ * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, dir?: string, root?: string, log_marks?: boolean, checked?: boolean, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
  */
 
 /** Thrown by process.exit in a function, to end only the call. */
@@ -68,7 +68,6 @@ class Runner {
     this.module = module;
     this.requests = new pipe.Requests();
     this.inputs = new Inputs(hello.blobs);
-    if (hello.home) this.inputs.home = hello.home;
     this.blobs = new Blobs(Boolean(hello.blobs), () => this.log.seq);
     this.ending = false;
     /** Set once functions need the event loop. @type {import('node:net').Socket | null} */

@@ -51,7 +51,7 @@ func (r *runner) serve() (err error) {
 	if r.hello.App != "" {
 		manifest = r.app.manifest()
 	}
-	if r.hello.Home != "" {
+	if r.hello.External {
 		manifest = append([]byte(wire.Release), manifest...)
 	}
 	r.link.Send(wire.FrameReady, manifest)

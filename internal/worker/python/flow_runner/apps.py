@@ -34,7 +34,7 @@ class App:
         self.target: str = hello["module"]
         self.options: dict[str, str] = dict(option.partition("=")[::2] for option in hello.get("app_options", ()))
         self.prefix: str = hello.get("app_prefix", "")
-        self.external = "home" in hello
+        self.external = "external" in hello
         self.paths: list[str] = hello["paths"]
         self.around: list[Callable] = []  # a loader's own hooks for marked functions, which enclose the user's
         self.around_async: list[Callable] = []  # the same for coroutines and async generators

@@ -70,7 +70,7 @@ func Uint64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 // Hello is the body of the first frame.
 type Hello struct {
 	App, Blobs        string
-	Home              string // is set on an external node
+	External          bool // the node has not built the program
 	Together, Checked bool
 	LogMarks          bool `json:"log_marks"`
 	MaxLog            int  `json:"max_log"`
