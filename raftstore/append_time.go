@@ -14,6 +14,12 @@ func (a *appendTime) add(took time.Duration) {
 	a.nanoseconds.Store(average + (int64(took)-average)/4)
 }
 
+// lower reduces the average to a newer measurement. It can overwrite a concurrent sample, which is
+// harmless.
+func (a *appendTime) lower(took time.Duration) {
+	a.nanoseconds.Store(min(a.nanoseconds.Load(), int64(took)))
+}
+
 // AppendTime returns the recent append latency of the slowest log.
 func (s *Store) AppendTime() (slowest time.Duration) {
 	s.mu.Lock()

@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"context"
 	"log/slog"
 	"time"
 
@@ -78,6 +79,12 @@ type Parts struct {
 	// Other says whether another node lives, and whether its disk is short; nil:
 	// all live, and none is.
 	Other func(messages.NodeID) (lives, short bool)
+	// Full reports whether the disk of a node, which can be this one, is too full for the results of
+	// further attempts. It can be nil.
+	Full func(messages.NodeID) bool
+	// Applied requests the applied index of a replica on another node, and returns 0 if that fails. If
+	// it is nil, no extra log is kept for lagging replicas.
+	Applied func(context.Context, messages.NodeID, Replica) uint64
 	// Clocks says how far the clock is ahead of the other nodes', before it moves a log's time by more than
 	// a minute; it may wait a moment for that. empty: the log has no time yet. nil: it is not known.
 	Clocks func(empty bool) (ahead time.Duration, known bool)

@@ -78,6 +78,9 @@ type Group struct {
 	run       *run                      // the raft that runs; the supervisor's alone
 	ready     leadership
 
+	suspend   chan (<-chan struct{}) // see Suspend
+	suspended atomic.Bool
+
 	anew     chan struct{} // raft must be started anew
 	closing  chan context.Context
 	halted   chan struct{} // raft has ended for good
@@ -162,10 +165,8 @@ func (g *Group) takes(c messages.Command) error {
 		return messages.Errorf(messages.Invalid, opPropose, g.subject(),
 			"the request is too large to store: %d bytes (limit %d)", len(c.Body), messages.MaxEntryBytes-64)
 	}
-	if c.BringsData() {
-		if short := g.cramped(); len(short) > 0 {
-			return g.errCramped(opPropose, short)
-		}
+	if short := g.lacksSpace(c); len(short) > 0 {
+		return g.errCramped(opPropose, short)
 	}
 	return nil
 }
@@ -231,11 +232,25 @@ func (g *Group) Close(ctx context.Context) error {
 // supervise owns the raft that runs: it starts it anew, and ends it.
 func (g *Group) supervise() {
 	defer close(g.ended)
+	var resume <-chan struct{} // nil unless the replica is suspended
+	restart := func() {
+		if err := g.startAnew(); err != nil {
+			g.fail(fmt.Errorf("cannot restart raft: %w", err))
+		}
+	}
 	for {
 		select {
+		case resume = <-g.suspend:
+			g.suspended.Store(true)
+			g.stopRaft()
+		case <-resume:
+			resume = nil
+			restart()
+			g.suspended.Store(false)
 		case <-g.anew:
-			if err := g.startAnew(); err != nil {
-				g.fail(fmt.Errorf("cannot restart raft: %w", err))
+			if resume == nil { // otherwise, resuming installs it
+				g.logger.Info("installing a snapshot that is behind or conflicts with the log")
+				restart()
 			}
 		case <-g.failed:
 			ctx, cancel := context.WithTimeout(context.Background(), handover)
@@ -269,9 +284,8 @@ func (g *Group) end(ctx context.Context) {
 	}
 }
 
-// startAnew installs a snapshot that raft could not take while it ran.
+// startAnew restarts raft, and installs any snapshot that raft could not take while it ran.
 func (g *Group) startAnew() error {
-	g.logger.Info("installing a snapshot that is behind or conflicts with the log")
 	g.stopRaft()
 	g.state.changing.Lock()
 	at, err := g.snapshots.resume(g.applier.at())

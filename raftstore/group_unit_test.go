@@ -200,7 +200,7 @@ func TestFreeSpaceOfVotersIsCheckedPeriodically(t *testing.T) {
 		advance(1)
 		wantText(t, g.takes(data), "on node a, node c, so")
 		must(t, g.takes(assignment("x=1")))
-		equal(t, "voters by default", newFixture(t).member("a b").standings(), []standing{{"a", true, false}, {"b", true, false}})
+		equal(t, "voters by default", newFixture(t).member("a b").standings(true), []standing{{"a", true, false}, {"b", true, false}})
 	})
 }
 

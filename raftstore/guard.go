@@ -36,6 +36,9 @@ type guard struct {
 	write  func(logs []*raft.Log) // told what is written to the log now, and nil behind it; nil: nobody cares
 	news   func()                 // told that the log has grown; nil: nobody cares
 
+	appends, sets writes                     // to the log, and to the stable store
+	truncation    atomic.Pointer[truncation] // of the snapshot that is being taken; can be nil
+
 	writing  atomic.Pointer[[]*raft.Log] // entries on their way to the log, for followers to have already; nil: none
 	snapshot atomic.Uint64               // index that the durable snapshot covers
 	stands   atomic.Uint64               // last entry of which that snapshot's state has anything; 0: there is none
@@ -220,7 +223,8 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 		g.tell()
 	}
 	began := time.Now()
-	if err := g.do("append to log", func() error { return g.log.StoreLogs(sealed) }); err != nil {
+	store := func() error { return g.log.StoreLogs(sealed) }
+	if err := g.do("append to log", func() error { return g.appends.do(store) }); err != nil {
 		return err
 	}
 	g.took.add(time.Since(began))
@@ -257,6 +261,9 @@ func (g *guard) DeleteRange(from, to uint64) error {
 	}
 	if to < from {
 		return nil
+	}
+	if t := g.truncation.Load(); t != nil {
+		return g.truncate(from, to, t)
 	}
 	return g.cut(from, to)
 }

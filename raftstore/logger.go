@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -48,6 +49,8 @@ func (s *logSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	case level != hclog.Error || hasError(args, net.ErrClosed):
 	case msg == "peer has newer term, stopping replication" || hasError(args, errAbstains) || hasError(args, errPipeClosed):
 		// These are part of every change of leader.
+	case msg == "failed to get log" && hasError(args, raft.ErrLogNotFound):
+		// A snapshot follows, which has its own events.
 	case hasError(args, messages.Unavailable):
 		if s.first("unreachable peer", sayUnreachableAgain) {
 			to = slog.LevelWarn

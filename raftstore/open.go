@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -17,6 +15,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 		logger: s.parts.Logger.With("group", c.ID.Name()),
 		anew:   make(chan struct{}, 1), closing: make(chan context.Context), halted: make(chan struct{}), ended: make(chan struct{}), failed: make(chan struct{}),
 	}
+	g.suspend = make(chan (<-chan struct{}))
 	g.peers = newPeers(g.stored, g.committed)
 	g.peers.mayVote = c.MayVote
 	g.beats = newHeartbeats(s.config.Heartbeat, func() { s.pulse.hurry(c.ID) })
@@ -51,7 +50,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 	}
 	g.recordsGaps = c.RecordsGaps
 	g.dropCache = c.DropCache
-	g.batcher = startBatcher(&g.guard.took, g.newEntry, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, func(data []byte) raft.ApplyFuture { return g.raft.Load().Apply(data, 0) })
+	g.batcher = startBatcher(&g.guard.took, g.newEntry, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, g.apply)
 	go g.supervise()
 	return g, nil
 }

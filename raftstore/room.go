@@ -3,6 +3,8 @@ package raftstore
 import (
 	"sync"
 	"time"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 // room remembers for a moment whether the group's disks have room for new data.
@@ -47,12 +49,29 @@ func (g *Group) cramped() []string {
 	defer g.room.mu.Unlock()
 	parts := g.store.parts
 	if now := parts.Now(); g.room.asked.IsZero() || now.Sub(g.room.asked).Abs() >= askRoom {
-		g.room.asked, g.room.short = now, cramped(g.standings())
+		g.room.asked, g.room.short = now, cramped(g.standings(true))
 	}
 	return g.room.short
 }
 
-func (g *Group) standings() (voters []standing) {
+// FullVoters returns the names of the voters whose disks are full, if the live others are no quorum.
+func (g *Group) FullVoters() []string { return cramped(g.standings(false)) }
+
+// lacksSpace returns the names of the nodes whose disks prevent a command.
+func (g *Group) lacksSpace(c messages.Command) []string {
+	switch {
+	case c.BringsData():
+		return g.cramped()
+	case c.Type == messages.CommandFireSchedule || c.Type == messages.CommandFireSchedules:
+		if len(g.cramped()) > 0 { // cached, and true whenever FullVoters is
+			return g.FullVoters()
+		}
+	}
+	return nil
+}
+
+// standings counts full disks as short. With reserve, it also counts those below their reserve.
+func (g *Group) standings(reserve bool) (voters []standing) {
 	parts := g.store.parts
 	for _, m := range g.Members() {
 		if !m.Voter {
@@ -60,10 +79,11 @@ func (g *Group) standings() (voters []standing) {
 		}
 		v := standing{name: parts.Name(m.Node), lives: true}
 		if m.Node == g.store.config.Node {
-			v.short = parts.Free != nil && parts.Free() < g.store.config.ReserveBytes
+			v.short = reserve && parts.Free != nil && parts.Free() < g.store.config.ReserveBytes
 		} else {
 			v.lives, v.short = parts.Other(m.Node)
 		}
+		v.short = v.short && reserve || parts.Full != nil && parts.Full(m.Node)
 		voters = append(voters, v)
 	}
 	return voters

@@ -70,6 +70,7 @@ func (g *Group) startRaft() (err error) {
 	r := &run{layer: g.layer.lend(), stop: make(chan struct{})}
 	config := g.raftConfig()
 	trans := newTransport(r.layer, g.store.config, config.Logger, g.id, g.peers, g.beats, g.store.pulse, g.answerPoll)
+	trans.copying = g.logCopy
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("cannot start raft: %v", p)
@@ -110,8 +111,9 @@ func (g *Group) stopRaft() {
 	g.run = nil
 	g.transport.Store(nil)
 	r.layer.Close()
-	r.raft.Shutdown().Error()
-	close(r.stop)
+	stopped := r.raft.Shutdown()
+	close(r.stop) // ends the leadership now, because raft may be waiting for the disk
+	_ = stopped.Error()
 	r.done.Wait()
 }
 
@@ -121,7 +123,7 @@ const retrySnapshot = time.Second
 // takeSnapshots takes a snapshot whenever enough of the log has been applied.
 func (g *Group) takeSnapshots(r *run) {
 	for g.awaitSnapshot(r) {
-		if err := g.snapshot(r.raft, g.guard.sizes.entries(g.store.config.TrailingBytes)); err == nil {
+		if err := g.snapshotWith(r.raft, g.planTruncation(), g.guard.sizes.entries(g.store.config.TrailingBytes)); err == nil {
 			continue
 		}
 		select {
@@ -158,8 +160,18 @@ func (g *Group) awaitSnapshot(r *run) bool {
 
 // snapshot takes one, and cuts the log up to some entries before its end.
 func (g *Group) snapshot(r *raft.Raft, trailing uint64) error {
+	return g.snapshotWith(r, nil, trailing)
+}
+
+// snapshotWith is like snapshot, but also obeys t unless it is nil.
+func (g *Group) snapshotWith(r *raft.Raft, t *truncation, trailing uint64) error {
 	g.cutting.Lock()
 	defer g.cutting.Unlock()
+	if t != nil {
+		g.guard.truncation.Store(t)
+		defer g.guard.truncation.Store(nil)
+		trailing = max(trailing, 1) // t does not restrict a range that includes the last entry
+	}
 	c := r.ReloadableConfig()
 	c.TrailingLogs = trailing
 	if err := r.ReloadConfig(c); err != nil {

@@ -25,6 +25,8 @@ type state struct {
 	limit  func() int64
 	wrote  func() // told that something went to the store; must not block; nil: nobody cares
 
+	commits writes // of pages
+
 	changing sync.Mutex // held by whoever changes the state, for as long as he reads base
 
 	applying uint64  // index of the entry whose changes come
@@ -167,7 +169,7 @@ func (s *state) write(p *page, own []kv.Write) {
 	defer close(p.done)
 	all := append(make([]kv.Write, 0, len(own)+p.order.Len()), own...)
 	batch := Batch{Writes: slices.AppendSeq(all, p.writes(s.prefix))}
-	if err := s.kv.Commit(batch); err != nil {
+	if err := s.commits.do(func() error { return s.kv.Commit(batch) }); err != nil {
 		p.err = fmt.Errorf("cannot write the data of %s to disk: %w", s.group.Name(), err)
 		s.fail(p.err)
 	}

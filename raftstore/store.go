@@ -28,6 +28,8 @@ type Store struct {
 	cache    *logCache
 	pulse    *pulse
 
+	probe diskProbe
+
 	clock  *clock
 	groups atomic.Int64 // that are open
 	stale  atomic.Bool  // groups are about to be given new snapshots of the key-value store

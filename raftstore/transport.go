@@ -34,6 +34,8 @@ type transport struct {
 	closed   chan struct{}
 	once     sync.Once
 	done     sync.WaitGroup
+
+	copying func(to messages.NodeID, bytes int64) (installed func()) // can be nil
 }
 
 // maxQuiet is how often a follower hears from the pipeline, in heartbeat time-outs.
@@ -191,6 +193,14 @@ func (t *transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req
 		}
 	}
 	defer c.conn.Close()
+	if t.copying != nil {
+		installed := t.copying(messages.NodeID(to), req.Size)
+		defer func() {
+			if resp.Success {
+				installed()
+			}
+		}()
+	}
 	c.conn.SetDeadline(time.Now().Add(t.timeoutFor(req.Size)))
 	if err := c.stream.WriteRequest(req); err != nil {
 		return err

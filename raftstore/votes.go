@@ -84,7 +84,8 @@ func (v *votes) Set(key, value []byte) error {
 	if string(key) == voteCandKey {
 		key, value = voteKey, append(binary.BigEndian.AppendUint64(nil, v.term), value...)
 	}
-	return v.guard.do("write stable store", func() error { return v.store.Set(key, sealValue(key, value)) })
+	set := func() error { return v.store.Set(key, sealValue(key, value)) }
+	return v.guard.do("write stable store", func() error { return v.guard.sets.do(set) })
 }
 
 func (v *votes) SetUint64(key []byte, n uint64) error {

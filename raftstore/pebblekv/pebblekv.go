@@ -219,6 +219,16 @@ func (s *Store) Flush() error {
 	}
 }
 
+// Size estimates the disk space of a range. It returns 0 after an error.
+func (s *Store) Size(r raftstore.Range) uint64 {
+	if s.enter() != nil {
+		return 0
+	}
+	defer s.inside.Done()
+	size, _ := s.db.EstimateDiskUsage(r.From, r.To)
+	return size
+}
+
 // DropCache evicts all cached blocks.
 func (s *Store) DropCache() {
 	if s.enter() != nil {
