@@ -193,7 +193,15 @@ func (m *Membership) Subscribe() <-chan struct{} { return m.table.subscribe() }
 func (m *Membership) UpdateMeta(node *messages.NodeInfo, networkID string) error {
 	node = proto.CloneOf(node)
 	node.GossipAddress = m.Address()
-	return m.tell(func(g *messages.Gossip) { g.Node, g.NetworkId, g.Vote = node, networkID, "" })
+	return m.tell(func(g *messages.Gossip) {
+		node.DiskFull, node.DiskStalled = g.Node.GetDiskFull(), g.Node.GetDiskStalled()
+		g.Node, g.NetworkId, g.Vote = node, networkID, ""
+	})
+}
+
+// SetDisk announces the condition of this node's disk. UpdateMeta does not change it.
+func (m *Membership) SetDisk(full, stalled bool) error {
+	return m.tell(func(g *messages.Gossip) { g.Node.DiskFull, g.Node.DiskStalled = full, stalled })
 }
 
 // SetName tells what this node is called.

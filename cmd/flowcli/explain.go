@@ -25,7 +25,7 @@ func newExplainCall(c *cli) *cobra.Command {
 how it ended.
 
 The output names one of these causes:
-awaiting, blocked, build_failed, building, deadlock, debounce, delayed,
+awaiting, blocked, build_failed, building, deadlock, debounce, delayed, disk_full,
 ended, follower, gate, host_gone, key_limit, key_paused, key_rate, leased, no_cpu,
 no_leader, no_resource, no_slot, no_worker, ordered, paused, processor_deleted, quota,
 rate_limited, retry, running, socket_paused, stalled, starting, stopped, suspended or turn.`,

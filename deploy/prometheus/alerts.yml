@@ -59,6 +59,26 @@ groups:
         annotations:
           summary: "The continuous backup is more than five minutes behind. flowcli doctor shows why."
           runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#backup-is-behind
+      - alert: FlowDiskStalled
+        expr: max(flow_disks_stalled) > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "A server's disk is stalled. flowcli doctor names the server."
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#stalled-disk
+      - alert: FlowDiskFilling
+        expr: flow_disk_free_bytes <= 0.3 * flow_disk_size_bytes and flow_disk_reserve_bytes
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is at least 70% full. flowcli doctor names the largest sockets. Limit them with --keep-bytes."
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#full-disk
+      - alert: FlowDiskHold
+        expr: max(flow_disk_hold) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Disks are full, so calls do not start. Run flowcli doctor."
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#full-disk
       - alert: FlowDiskShort
         expr: flow_disk_free_bytes < 2 * flow_disk_reserve_bytes
         for: 1m

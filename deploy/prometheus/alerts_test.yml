@@ -148,6 +148,25 @@ tests:
         exp_samples:
           - {labels: '{alertname="FlowProcessorBacklog"}', value: 1}
           - {labels: '{alertname="FlowCallsStalled"}', value: 1}
+  - name: one disk fills, and another stalls
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x30}
+      - {series: 'flow_disk_size_bytes{instance="a"}', values: 100x30}
+      - {series: 'flow_disk_reserve_bytes{instance="a"}', values: 1x30}
+      - {series: 'flow_disk_free_bytes{instance="a"}', values: 31x14 29x15}
+      - {series: 'flow_disk_hold{instance="a", group="1"}', values: 0x14 1x15}
+      - {series: 'flow_disks_stalled{instance="a"}', values: 0x14 1x15}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 28m
+        exp_samples:
+          - {labels: '{alertname="FlowDiskFilling"}', value: 1}
+          - {labels: '{alertname="FlowDiskHold"}', value: 1}
+          - {labels: '{alertname="FlowDiskStalled"}', value: 1}
   - name: the bucket of the continuous backup is down
     interval: 1m
     input_series:

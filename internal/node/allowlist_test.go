@@ -30,7 +30,7 @@ var (
 		cluster.KindView, cluster.KindAnnounce, cluster.KindLeave, cluster.KindRepository, cluster.KindCredential, cluster.KindAllowBlobs}
 	// 4 to 11 are the router's: call, await, servers, placements, hosted, await some, digest and poll.
 	// The last two belong to the rollback guard.
-	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, kindHoldBlobs, kindBackupStatus, kindKeys, kindConfirm, kindClosing, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}
+	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, kindProbeDisk, kindApplied, kindHoldBlobs, kindBackupStatus, kindKeys, kindConfirm, kindClosing, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}
 
 	allowedCommands = strings.Fields("Grant Revoke Complete CompleteBatch AppendItems Report")
 	deniedCommands  = strings.Fields(`

@@ -31,6 +31,7 @@ type boundary struct {
 	format      func(level uint32) error // gives kv the format of the network's feature level; nil: it has one only
 	now         func() time.Time
 	disk        func() (free, total uint64)
+	exit        func(error)     // ends the process; nil if the node shares it
 	sql         tables.Engine   // nil: statements are not run
 	expressions api.Expressions // nil: workflows cannot have expressions
 
@@ -65,8 +66,10 @@ const maxReserve = 256 << 20
 // reserve is what a node keeps free on its disk: on a small one a tenth of it.
 func (b boundary) reserve() uint64 {
 	_, total := b.disk()
-	return min(maxReserve, total/10)
+	return reserveOf(total)
 }
+
+func reserveOf(total uint64) uint64 { return min(maxReserve, total/10) }
 
 // free is how many bytes are free on the node's disk.
 func (b boundary) free() uint64 {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"log/slog"
 	"net"
+	"os"
 	"path/filepath"
 	"syscall"
 	"time"
@@ -38,7 +39,12 @@ func openWorld(c Config, p *place, logger *slog.Logger) (boundary, error) {
 	if c.TestClock {
 		network = noPeers{network}
 	}
+	var exit func(error)
+	if c.OwnsProcess {
+		exit = func(error) { os.Exit(1) }
+	}
 	return boundary{
+		exit:        exit,
 		network:     network,
 		listen:      func(address string) (net.Listener, error) { return net.Listen("tcp", address) },
 		conns:       connections(),

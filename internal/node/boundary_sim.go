@@ -34,10 +34,14 @@ func openWorld(_ Config, p *place, _ *slog.Logger) (boundary, error) {
 		logs:    twin.Logs{},
 		now:     time.Now,
 		disk:    twin.Room,
+		exit:    twin.Fail,
 		watch:   twin.Watch,
 		tell:    twin.Tell,
 	}, nil
 }
+
+// disk returns the free and the total bytes of the simulated disk.
+func disk(string) (free, total uint64) { return twin.Room() }
 
 // isolates: what runs here could not be kept apart.
 func (Config) isolates(*place, *slog.Logger) (string, error) { return model.IsolationNone, nil }

@@ -30,7 +30,8 @@ func (d *diskRoom) look(free uint64) (short bool) {
 // heedDisk looks at the disk, and says whether it is short.
 func (n *Node) heedDisk(d *diskRoom) bool {
 	before := d.short
-	now := d.look(n.boundary.free())
+	now := d.look(n.boundary.free()) || n.disk.full.Load()
+	d.short = now
 	switch {
 	case now && !before:
 		n.log.Warn("disk space is low; a group rejects new calls if most of its voters are low on space", "event", "disk_low", "reserve", d.reserve, "remedy", "free up space on the disk of "+n.place.path)
@@ -56,13 +57,26 @@ func (n *Node) reclaimDisk(ctx context.Context) {
 		}
 		began := time.Now()
 		if n.boundary.free() < 2*n.boundary.reserve() {
-			round, cancel := context.WithTimeout(ctx, reclaimTimeout)
-			if err := n.store.Reclaim(round); err != nil && round.Err() == nil {
-				n.log.Warn("cannot reclaim disk space", "error", err)
-			}
-			cancel()
+			n.reclaimOnce(ctx)
 		}
 		pause = min(max(reclaimPause, 2*time.Since(began)), reclaimTimeout) // leave most of the disk's time to calls
+	}
+}
+
+// reclaimOnce returns when ctx ends, even if a flush is waiting for space. Closing the store ends that flush.
+func (n *Node) reclaimOnce(ctx context.Context) {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		round, cancel := context.WithTimeout(ctx, reclaimTimeout)
+		defer cancel()
+		if err := n.store.Reclaim(round); err != nil && round.Err() == nil {
+			n.log.Warn("cannot reclaim disk space", "error", err)
+		}
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
 	}
 }
 

@@ -86,7 +86,9 @@ func (n *Node) measure(ctx context.Context) {
 			n.config.gauge(now, n.boundary.disk)
 		case <-look.C:
 			n.rollback.ReportPositions()
-			now.DiskShort = n.heedDisk(disk)
+			if now.DiskShort = n.heedDisk(disk); now.DiskShort != told.DiskShort {
+				n.config.gauge(now, n.boundary.disk)
+			}
 			now.Trouble = trouble(now.DiskShort, n.heedClock(clock), n.rollback.Trouble(), n.blobs.Trouble())
 		case <-ctx.Done():
 			return
@@ -107,7 +109,11 @@ func (n *Node) measure(ctx context.Context) {
 // of what there is.
 func movedMuch(a, b *messages.NodeInfo) bool {
 	moved := func(x, y, whole float64) bool { return whole > 0 && (x-y > whole/10 || y-x > whole/10) }
-	return moved(float64(a.Diskusage), float64(b.Diskusage), float64(b.Disksize)) ||
+	disk := float64(b.Disksize)
+	if float64(max(a.Diskusage, b.Diskusage)) > disk*2/3 {
+		disk /= 10 // flowcli doctor warns at 70%, so each percent matters
+	}
+	return moved(float64(a.Diskusage), float64(b.Diskusage), disk) ||
 		moved(a.Memused, b.Memused, 100) || moved(a.Cpuload, b.Cpuload, float64(b.Cpus))
 }
 

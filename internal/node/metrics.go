@@ -84,6 +84,7 @@ type nodeFigures struct {
 	slots, assigned, workers, crashes        figure
 	busy, waiting, waited, moves, byState    figure
 	diskFree, diskSize, diskReserve, data    figure
+	diskStalled, diskHold                    figure
 	leads, term, last, applied, contact      figure
 	logAhead                                 figure
 	accepted, calls, dead, stalled           figure
@@ -119,6 +120,8 @@ func newNodeFigures(n *Node) *nodeFigures {
 		diskFree:    gaugeOf("flow_disk_free_bytes", "Free bytes on the disk of the data directory."),
 		diskSize:    gaugeOf("flow_disk_size_bytes", "Size in bytes of the disk of the data directory."),
 		diskReserve: gaugeOf("flow_disk_reserve_bytes", "Free bytes below which the node is low on disk space. A group rejects new calls if most of its voters are low."),
+		diskStalled: gaugeOf("flow_disks_stalled", "Servers that have reported a stalled disk, including this one and those that have exited since."),
+		diskHold:    gaugeOf("flow_disk_hold", "Whether the partition starts no calls because disks are full. Reported by the leader.", "group"),
 		data:        gaugeOf("flow_data_bytes", "Size in bytes of the replicas' log files and state files.", "part"),
 
 		leads:    gaugeOf("flow_group_leader", "Whether this node leads the group.", "group"),
@@ -149,7 +152,7 @@ func newNodeFigures(n *Node) *nodeFigures {
 }
 
 func (f *nodeFigures) Describe(to chan<- *prometheus.Desc) {
-	for _, one := range []figure{f.build, f.ready, f.losses, f.members, f.backup, f.backupLag, f.paused, f.slots, f.assigned, f.workers, f.crashes,
+	for _, one := range []figure{f.build, f.ready, f.losses, f.members, f.backup, f.backupLag, f.paused, f.slots, f.assigned, f.workers, f.crashes, f.diskStalled, f.diskHold,
 		f.busy, f.waiting, f.waited, f.moves, f.byState, f.diskFree, f.diskSize, f.diskReserve, f.data, f.leads, f.term, f.last, f.applied, f.contact, f.accepted, f.calls, f.stalled, f.dead, f.ended, f.attempts, f.repeat,
 		f.blobLosses, f.sinkBehind, f.sinkFailing, f.sinkMissed, f.sourceLag, f.sourceFailing, f.sourceMessages, f.logAhead} {
 		to <- one.desc
@@ -188,6 +191,7 @@ func (f *nodeFigures) ofNode(to scrape) {
 			to.put(f.backupLag, float64(continuous.Lag)/1e3)
 		}
 		to.flag(f.paused, info.Paused)
+		to.put(f.diskStalled, float64(len(stalledDisks(info.Nodes, n.gossip.Members()))))
 	}
 
 	to.put(f.blobLosses, float64(n.blobs.Losses()))
@@ -264,6 +268,7 @@ func (f *nodeFigures) ofGroup(to scrape, group string, r *replica) {
 	f.ofSources(to, r)
 	_ = r.View(func(view kv.View, _ uint64) error { // a replica that cannot be read tells nothing of its calls
 		kept, open := partition.Kept(view), partition.Count(view, "")
+		to.flag(f.diskHold, open.DiskHold, group)
 		to.put(f.accepted, float64(kept.Accepted), group)
 		to.put(f.calls, float64(open.Queued-open.Delayed-open.Suspended), group, "queued") // only the backlog
 		to.put(f.calls, float64(open.Delayed), group, "delayed")

@@ -219,6 +219,7 @@ func (n *Node) live() {
 	for _, run := range []func(context.Context){l.watch.Run, l.align.Run, l.host.Run, l.compare.Run, n.followModel, n.followMembers, n.measure, n.reclaimDisk, n.releaseIdleMemory, n.heedRefusal, n.expireQueues, n.sweepCode, n.controlDemand, n.setAccess, n.purgeOldLog, n.logEvents, n.blobs.Run} {
 		n.tasks.Go(func() { run(n.stopping) })
 	}
+	n.watchDisk()
 }
 
 // followMembers reacts to nodes that come and go.

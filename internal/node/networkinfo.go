@@ -47,6 +47,7 @@ func (i networkInfo) Info(ctx context.Context) (*messages.NetworkInfo, error) {
 		return n.nameOf(id) + " (removed)" // it has a place until others have its data
 	}
 	info.Unreachable = n.unreachable(info.Nodes)
+	info.StalledDisks = stalledDisks(info.Nodes, n.gossip.Members())
 	n.addBlockedNodes(ctx, info)
 	info.Backup = n.backupStatus(ctx)
 	info.BackupAt = max(info.BackupAt, info.Backup.GetPosition())
@@ -127,6 +128,7 @@ func (n *Node) groupInfo(ctx context.Context, g group, name func(messages.NodeID
 	if err == nil {
 		info.Calls, info.Queued, info.Running = answer.GetStats().GetTotal(), answer.GetStats().GetQueued(), answer.GetStats().GetRunning()
 		info.FeatureLevel = answer.GetStats().GetFeatureLevel()
+		info.DiskHold = answer.GetStats().GetDiskHold()
 	}
 	return info
 }

@@ -70,6 +70,9 @@ type Node struct {
 	replaced atomic.Pointer[replacement]
 	trouble  atomic.Pointer[string] // why this node must not lead; nil or empty: it may
 
+	disk        diskCondition
+	disconnects []func() error // close the sockets of peers and gossip; each can be called twice
+
 	paused    atomic.Bool // the network is, as this node's model has it
 	level     uint32      // the highest feature level that this node supports
 	seenLevel atomic.Pointer[seenLevel]
@@ -91,6 +94,7 @@ func New(config Config) (*Node, error) {
 	if n.level, err = c.featureLevel(); err != nil {
 		return nil, err
 	}
+	n.disk.changed = make(chan struct{}, 1)
 	n.replicas = &replicas{node: n, open: map[messages.GroupID]*replica{}}
 	return n, nil
 }
@@ -108,8 +112,12 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	n.stopping, n.fail = context.WithCancelCause(ctx)
 	defer n.fail(nil)
 	var closers closers
+	var overdue *time.Timer
 	defer func() {
 		err = errors.Join(err, closers.close(n.config.Grace+leaveLimit))
+		if overdue != nil {
+			overdue.Stop()
+		}
 		if err == nil {
 			err = n.replicas.failure()
 		}
@@ -149,6 +157,7 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	n.log.Info("this node is stopping", "event", "node_stopping", "reason", context.Cause(n.stopping))
 	stopServing()
 	err = <-served
+	overdue = n.limitShutdown()
 	n.tasks.Wait()
 	if cause := context.Cause(n.stopping); ctx.Err() == nil && cause != nil {
 		err = errors.Join(cause, err)
@@ -186,7 +195,7 @@ func (n *Node) open(c *closers) (err error) {
 	if n.store, err = raftstore.Open(raftstore.Config{Dir: n.place.path, Node: n.self.Node, ReserveBytes: n.boundary.reserve(),
 		SnapshotBytes: n.config.Snapshot, TrailingBytes: n.config.Snapshot,
 		PageBytes: n.config.Snapshot / 4},
-		raftstore.Parts{KV: n.boundary.kv, Logs: n.boundary.logs, Pulse: n.peers.PulseLayer(), Now: n.boundary.now, Free: n.boundary.free, Other: n.roomAt, Clocks: n.comparesClocks(), Logger: n.log, Name: n.nameOf}); err != nil {
+		raftstore.Parts{KV: n.boundary.kv, Logs: n.boundary.logs, Pulse: n.peers.PulseLayer(), Now: n.boundary.now, Free: n.boundary.free, Other: n.roomAt, Full: n.isDiskFull, Applied: n.appliedAt, Clocks: n.comparesClocks(), Logger: n.log, Name: n.nameOf}); err != nil {
 		return errors.Join(n.damaged(err), n.boundary.kv.Close())
 	}
 	c.add("store", func(ctx context.Context) error { n.sayHandover(); return n.store.Close(ctx) })
@@ -213,8 +222,10 @@ func (n *Node) openNetwork(c *closers) (err error) {
 		Resolve: n.resolve, Removed: n.removed, OnRemoved: n.endRemoved, SecureTunnel: n.secureTunnel(), Logger: n.log}); err != nil {
 		return err
 	}
-	c.add("peers", func(context.Context) error { return n.peers.Close() })
+	n.addSockets(c, "peers", n.peers.Close)
 	n.startKeyExchange()
+	n.peers.Handle(kindProbeDisk, n.serveProbe)
+	n.peers.Handle(kindApplied, n.serveApplied)
 	n.peers.Handle(rotation.Kind, n.rotationStep)
 	n.peers.Handle(kindBackupStatus, n.serveBackupStatus)
 	n.copies = n.peers.CopyLayer()
@@ -230,7 +241,7 @@ func (n *Node) openNetwork(c *closers) (err error) {
 	if err := n.rotator.ResumeGossip(); err != nil {
 		return errors.Join(err, n.gossip.Close())
 	}
-	c.add("gossip", func(context.Context) error { return n.gossip.Close() })
+	n.addSockets(c, "gossip", n.gossip.Close)
 	n.router = cluster.NewRouter(cluster.RouterConfig{Self: n.self.Node, Local: n.replicas, Peers: n.peers,
 		Placement: n.holders, Waiters: n.replicas, Query: n.query, Poll: n.poll, Placements: n.placements, Level: n.networkLevel, Unserved: n.unserved, Blobs: n.bringBlobs})
 	n.router.RegisterHandlers(n.peers)

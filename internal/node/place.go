@@ -11,6 +11,7 @@ import (
 
 	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/internal/discovery"
+	"github.com/elasticcode/flow/internal/node/diskwatch"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -20,6 +21,7 @@ type place struct {
 	directory *identity.Directory
 	path      string
 	api       string // where functions that run here find their network
+	space     *diskwatch.Space
 	seat      *discovery.Seat
 	secured   bool // the node is a worker node with a token, so its network has a secret
 	used      bool // the node has come so far that it serves
@@ -86,6 +88,7 @@ func (p *place) take(c Config, slot int) (err error) {
 	if err := c.checkDirectoryRole(p.path); err != nil {
 		return err
 	}
+	p.openSpace() // opening the directory writes to it
 	p.directory, err = identity.Open(p.path, c.Name, newName(slot))
 	if err != nil {
 		p.directory = nil
@@ -95,6 +98,16 @@ func (p *place) take(c Config, slot int) (err error) {
 		return err
 	}
 	return nil
+}
+
+// openSpace measures the disk of the data directory, or of its nearest parent if it is new.
+func (p *place) openSpace() {
+	dir := p.path
+	for _, err := os.Stat(dir); err != nil && dir != filepath.Dir(dir); _, err = os.Stat(dir) {
+		dir = filepath.Dir(dir)
+	}
+	free, total := disk(dir)
+	p.space = diskwatch.OpenSpace(p.path, reserveOf(total), free)
 }
 
 // newName is what a new node is called that was given no name.

@@ -41,6 +41,10 @@ const askLimit = time.Second
 func (n *Node) ready() (bool, any) {
 	r := Readiness{Node: n.name(), Network: n.network(), Missing: []string{}}
 	miss := func(what string) { r.Missing = append(r.Missing, what) }
+	if n.suspended() { // checked first, because reading the model can wait for the disk
+		miss("disk stalled: this node has stopped replicating until its disk responds")
+		return false, r
+	}
 	due, err := see(n, model.GroupsInUse)
 	switch {
 	case r.Network == "":

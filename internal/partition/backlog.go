@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/partition/apply"
 	"github.com/elasticcode/flow/internal/partition/state/call"
 	"github.com/elasticcode/flow/internal/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/partition/state/metric"
@@ -47,7 +48,7 @@ func backlogOf(view kv.View, p *processor.Processor, now int64) *messages.Backlo
 	prefetched := countLeases(view, p, now, b)
 	var queued uint64
 	work := float64(prefetched) * float64(prefetchedRunTime)
-	if p.Leases() {
+	if p.Leases() && !apply.LoadPartition(view).DiskHold { // more slots would not help during a hold
 		for _, number := range p.Turns.Sockets() {
 			k, _ := socket.Load(view, socket.ID(view, number), nil)
 			if p.Lacks(k.Config.Function) { // more nodes would not help

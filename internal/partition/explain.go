@@ -27,6 +27,7 @@ const (
 	RateLimited = "rate_limited"
 	Starting    = "starting" // workers, with an environment that is there
 	Blocked     = "blocked"
+	DiskFull    = "disk_full"
 	NoWorker    = "no_worker"
 	NoCPU       = "no_cpu"
 	Ordered     = "ordered"

@@ -122,6 +122,7 @@ func Count(view kv.View, socketID string) *messages.Stats {
 		stats := p.Counts.Stats()
 		stats.FeatureLevel, stats.Accepted, stats.Stalled = p.Level, p.Seq, journal.StalledCount(view, 0)
 		stats.Delayed, stats.Suspended = int64(p.Delayed), int64(p.Suspended)
+		stats.DiskHold = p.DiskHold
 		return stats
 	}
 	k, ok := socket.Load(view, socketID, nil)

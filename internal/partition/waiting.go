@@ -28,10 +28,11 @@ type waits struct {
 	sockets    map[string]*socket.Socket
 	processors map[string]*processor.Processor
 	idle       map[string]string // why no slot runs a processor
+	diskHold   *bool             // nil until it is read
 }
 
 func newWaits(view kv.View, now int64) *waits {
-	return &waits{view, now, map[string]*socket.Socket{}, map[string]*processor.Processor{}, map[string]string{}}
+	return &waits{view, now, map[string]*socket.Socket{}, map[string]*processor.Processor{}, map[string]string{}, nil}
 }
 
 // explain says in the call what it waits for; nothing, once it has ended.
@@ -136,6 +137,9 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 	if rec.RetryAt != 0 {
 		why.Until, why.Attempt = rec.RetryAt, rec.Attempt+1
 		return because(why, Retry, "retry in %s", apply.DurationText(rec.RetryAt-w.now))
+	}
+	if w.inDiskHold() {
+		return because(why, DiskFull, "disk full: no call starts until the servers have free space; run flowcli doctor")
 	}
 	if rec.Keyed() && !rec.Permit && w.keyBlocks(k, rec, why) {
 		return why

@@ -22,12 +22,12 @@ import (
 const smallDisk = 384 << 20
 
 // onSmallDisk gives a running node whose data is on a disk of its own.
-func onSmallDisk(t *testing.T, store string) (w *Network, mount string) {
+func onSmallDisk(t *testing.T, store string, flags ...string) (w *Network, mount string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	dir := t.TempDir()
-	w, err := New(bin(t), dir, 1, "--log-store", store)
+	w, err := New(bin(t), dir, 1, append(flags, "--log-store", store)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestFullDiskRefusesNewCallsAndKeepsTheOld(t *testing.T) {
 	cli(t, w, address, "", "proc", "stop", "proc1")
 	held := submitLarge(ctx, t, c, 4)
 
-	empty := fillDisk(t, mount, 8<<20)
+	empty := fillDisk(t, mount, smallDisk/10-1<<20) // just below the reserve
 	err = Until(ctx, "a new call to be refused", func() bool {
 		limited, cancel := context.WithTimeout(ctx, 2*time.Second)
 		defer cancel()
@@ -141,6 +141,31 @@ func TestFullDiskRefusesNewCallsAndKeepsTheOld(t *testing.T) {
 	if got := cli(t, w, address, "", "task", "run", "-s", doThis, "-d", "again"); got != "Do this String: again\n" {
 		t.Errorf("with room again: %q", got)
 	}
+}
+
+func TestFullDiskHoldsAttemptsAndLetsTheNodeStart(t *testing.T) {
+	w, mount := onSmallDisk(t, "wal")
+	node := w.Nodes[0]
+	c, err := client.New(client.Options{Addresses: w.Addresses(), Patience: soon})
+	succeeds(t, err)
+	defer c.Close()
+	cli(t, w, node.Address(), "", "proc", "stop", "proc1")
+	held := submitLarge(t.Context(), t, c, 4)
+	node.Kill()
+	empty := fillDisk(t, mount, 0)
+	start(t, node)
+	awaitReady(t, w, 0)
+
+	eventually(t, "doctor to report the hold", func() bool {
+		return strings.Contains(try(t, w, node.Address(), "", "doctor").Stdout, "no call starts in partition 1, partition 2")
+	})
+	cli(t, w, node.Address(), "", "proc", "start", "proc1")
+	eventually(t, "explain to name the disk", func() bool {
+		return strings.Contains(cli(t, w, node.Address(), "", "explain", "call", held[0]), "disk full")
+	})
+	hasWords(t, typeIn(t, w, "flowcli doctor || true"), "largest sockets: "+doThis)
+	empty()
+	finished(t.Context(), t, c, held)
 }
 
 // TestDroppedRecordsFreeAFullDisk fills the disk with the node's own records. The records that remain
@@ -198,7 +223,7 @@ func TestDiskWithoutAByteLeftStopsTheNode(t *testing.T) {
 	drill(t)
 	for _, store := range []string{"wal", "bolt"} {
 		t.Run(store, func(t *testing.T) {
-			w, mount := onSmallDisk(t, store)
+			w, mount := onSmallDisk(t, store, "--feature-level", "11") // a disk hold would save the node
 			ctx, cancel := context.WithTimeout(context.Background(), 90*time.Second)
 			defer cancel()
 			c, err := client.New(client.Options{Addresses: w.Addresses()})

@@ -211,6 +211,8 @@ func (n *Node) DropUnsynced() error {
 type Report struct {
 	Ready           bool `json:"ready"`
 	LossesTolerated int  `json:"losses_tolerated"`
+
+	Missing []string `json:"missing"`
 }
 
 // Ready asks the node once.

@@ -25,9 +25,7 @@ func main() {
 		err = fmt.Errorf("invalid SIM_ROLE %q: expected node or clients", role)
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		twin.Note("failed " + strings.ReplaceAll(err.Error(), "\n", "; "))
-		os.Exit(1)
+		twin.Fail(err)
 	}
 }
 

@@ -128,10 +128,11 @@ func Examine(ctx context.Context, say command.Wording, network *client.Client) (
 		findings = append(findings, Finding{"answer", Warn, fmt.Sprintf(say("%s took %s to report the network's status", "%s took %s to tell of the network"), info.SeenBy, took.Round(time.Millisecond)),
 			say("its machine may be overloaded; see flowcli ls nodes", "its machine may have too much to do: flowcli ls nodes")})
 	}
-	if slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return g.Problem != "" }) {
+	if slices.Contains(info.StalledDisks, info.SeenBy) || slices.ContainsFunc(info.Groups, func(g *messages.GroupInfo) bool { return g.Problem != "" }) {
 		return findings, work, nil // other requests would fail too
 	}
 	usage, _ := network.CheckBlobs(ctx) // the node may be older, or the user may lack the permission
+	findings = append(findings, examineSpace(info, usage, time.Now())...)
 	findings = append(findings, examineBlobs(usage)...)
 	findings = append(findings, examineBlobData(usage)...)
 	slots, _ := network.Slots(ctx, &messages.ListSlotsRequest{}) // the user may lack the permission

@@ -31,6 +31,7 @@ func examineNetwork(say command.Wording, info *messages.NetworkInfo, now time.Ti
 		}
 		findings = append(findings, Finding{what, how, details, fix})
 	}
+	findings = examineDisks(info) // first, because they cause other findings
 	for _, g := range info.Groups {
 		if g.Problem != "" {
 			findings = append(findings, Finding{netinfo.GroupName(g.Group), Fail, g.Problem, say("restart the missing nodes; if they are permanently lost, see flow-node recover --help", "bring the missing nodes back; for those that are lost for good: flow-node recover --help")})
@@ -48,7 +49,7 @@ func examineNetwork(say command.Wording, info *messages.NetworkInfo, now time.Ti
 		findings = append(findings, Finding{"node " + name, Fail, info.SeenBy + say(" cannot reach this node"+peerAddress(info, name), " cannot reach it"), say("check that the machine and flow-node are running, and that no firewall blocks the node's ports", "see whether its machine and flow-node run, and whether the network between them lets its ports through")})
 	}
 	for _, o := range info.Nodes {
-		if !slices.Contains(info.Unreachable, o.Name) { // an unreachable node's last report is stale
+		if !slices.Contains(info.Unreachable, o.Name) && !slices.Contains(info.StalledDisks, o.Name) { // an unreachable node's last report is stale
 			findings = append(findings, examineNode(say, o)...)
 		}
 	}

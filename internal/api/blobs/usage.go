@@ -79,7 +79,7 @@ func (s *Service) usage(ctx context.Context, check bool) (*messages.BlobUsage, e
 	usage.Unavailable += s.countUnreadable(ctx, samples, holders)
 	s.audit(ctx, toCheck, usage)
 	usage.Holders = slices.SortedFunc(maps.Values(holders), largestFirst)
-	if usage.Sockets, err = s.socketShares(ctx); err != nil {
+	if usage.Sockets, usage.Backlogs, err = s.socketShares(ctx); err != nil {
 		return nil, err
 	}
 	return usage, s.reads.View(ctx, func(view kv.View, _ uint64) error {
@@ -129,26 +129,32 @@ func (s *Service) eachRecord(ctx context.Context, visit func(messages.GroupID, *
 	return nil
 }
 
-// socketShares returns the bytes that sockets retain, from their counters.
-func (s *Service) socketShares(ctx context.Context) ([]*messages.BlobShare, error) {
+// socketShares returns the bytes that sockets retain and have queued, from their counters.
+func (s *Service) socketShares(ctx context.Context) (retained, queued []*messages.BlobShare, err error) {
 	sockets, err := s.socketsWithCalls(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	shares := make([]*messages.BlobShare, len(sockets))
+	retained, queued = make([]*messages.BlobShare, len(sockets)), make([]*messages.BlobShare, len(sockets))
 	var reading errgroup.Group
 	reading.SetLimit(concurrentQueries)
 	for i, o := range sockets {
 		reading.Go(func() error {
 			response, err := s.cluster.Query(ctx, &messages.QueryRequest{Group: o.GetSocket().GetPartition(), Query: &messages.QueryRequest_Stats{Stats: &messages.StatsQuery{Socket: o.Id}}})
-			shares[i] = &messages.BlobShare{Name: o.Name, Bytes: response.GetStats().GetRetainedBytes()}
+			queued[i] = &messages.BlobShare{Name: o.Name, Bytes: response.GetStats().GetHeldBytes()}
+			retained[i] = &messages.BlobShare{Name: o.Name, Bytes: response.GetStats().GetRetainedBytes()}
 			return err
 		})
 	}
 	err = reading.Wait()
+	return ranked(retained), ranked(queued), err
+}
+
+// ranked removes the empty shares, and sorts the others.
+func ranked(shares []*messages.BlobShare) []*messages.BlobShare {
 	shares = slices.DeleteFunc(shares, func(share *messages.BlobShare) bool { return share.Bytes == 0 })
 	slices.SortFunc(shares, largestFirst)
-	return shares, err
+	return shares
 }
 
 // socketsWithCalls returns the sockets that retain calls and that the caller may see.

@@ -42,6 +42,8 @@ type Partition struct {
 	Delayed, Suspended uint64 // of the queued calls
 
 	Metrics metric.Store // stored from LevelMetrics on
+
+	DiskHold bool // no attempt starts; stored only while it is true
 }
 
 // given returns the number of positions allocated.
@@ -68,6 +70,7 @@ func LoadPartition(view kv.View) Partition {
 	if r.More() {
 		p.Metrics = metric.ReadStore(&r)
 	}
+	p.DiskHold = r.More() && r.Flag()
 	return p
 }
 
@@ -91,6 +94,9 @@ func (p *Partition) save(tx kv.Tx) {
 	}
 	if p.Level >= messages.LevelMetrics {
 		b = p.Metrics.Append(b)
+	}
+	if p.DiskHold { // never below LevelDiskHold
+		b = codec.Flag(b, true)
 	}
 	tx.Set([]byte(partitionKey), b)
 }

@@ -20,7 +20,7 @@ func enqueueRecorded(ctx *apply.Context, k *socket.Socket, id messages.CallID, e
 		return nil, refusal
 	}
 	p, rules := ctx.Processor(k.Config.Processor), k.Config.Keys
-	direct := !delayed && takesAtOnce(k, p) && (k.Class != 0 || !merges(rules))
+	direct := !delayed && takesAtOnce(ctx, k, p) && (k.Class != 0 || !merges(rules))
 	var key *keyed.Key
 	if direct && len(ids) > 0 && k.Config.Kind != messages.FunctionKind_FUNCTION_READONLY_METHOD {
 		key = keyed.Load(ctx.Tx, ids[0])

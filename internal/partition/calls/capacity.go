@@ -36,7 +36,7 @@ func neverFits(ctx *apply.Context, k *socket.Socket, count int, size uint64) *me
 
 // CheckRoom says why a socket takes no call now: its mailbox is full, and no slot is free.
 func CheckRoom(ctx *apply.Context, k *socket.Socket) *messages.Error {
-	if k.Stage != socket.Open || takesAtOnce(k, ctx.Processor(k.Config.Processor)) {
+	if k.Stage != socket.Open || takesAtOnce(ctx, k, ctx.Processor(k.Config.Processor)) {
 		return nil
 	}
 	return mailboxFull(ctx, k, 1, 0)
@@ -44,11 +44,11 @@ func CheckRoom(ctx *apply.Context, k *socket.Socket) *messages.Error {
 
 // takesAtOnce says whether a call would be leased without waiting. A socket in the ring could
 // take the credit: then it must wait its turn.
-func takesAtOnce(k *socket.Socket, p *processor.Processor) bool {
+func takesAtOnce(ctx *apply.Context, k *socket.Socket, p *processor.Processor) bool {
 	if p.Routes() && (len(p.VersionQueues) > 0 || p.Config.GetCanary() != nil || p.Lacks(k.Config.Function)) {
 		return false
 	}
-	return k.Admits() && p.Leases() && !p.Turns.Any() && p.Credits.Free()
+	return k.Admits() && p.Leases() && !p.Turns.Any() && p.Credits.Free() && !ctx.Partition.DiskHold
 }
 
 const severalBatches = "split it into smaller batches, each with its own key"

@@ -13,9 +13,12 @@ import (
 )
 
 // Dispatch assigns a processor's free credits to queued calls. Afterwards no credit is free while a
-// call could use it, unless a timer is set to continue.
+// call could use it, unless a timer is set to continue or the partition is in a disk hold.
 func Dispatch(ctx *apply.Context, p *processor.Processor) {
 	ctx.LastBlock = nil
+	if ctx.Partition.DiskHold {
+		return
+	}
 	if p.Routes() {
 		(&router{ctx: ctx, p: p}).dispatch()
 		return

@@ -36,7 +36,7 @@ func Enqueue(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *message
 		return enqueueRecorded(ctx, k, id, e, size)
 	}
 	p := ctx.Processor(k.Config.Processor)
-	direct := takesAtOnce(k, p)
+	direct := takesAtOnce(ctx, k, p)
 	if !direct {
 		if refusal := mailboxFull(ctx, k, 1, size); refusal != nil {
 			return nil, refusal

@@ -5,7 +5,7 @@ const labels: Record<string, string> = {
   ordered: "in order", turn: "queued", running: "running", leased: "starting", starting: "starting", no_leader: "no quorum", quota: "quota reached",
 };
 /** Causes that need intervention, and causes that only slow calls down. */
-const stuck = new Set(["processor_deleted", "build_failed", "blocked", "no_cpu", "no_slot", "host_gone", "no_leader"]);
+const stuck = new Set(["processor_deleted", "build_failed", "blocked", "no_cpu", "no_slot", "host_gone", "no_leader", "disk_full"]);
 const slow = new Set(["gate", "paused", "socket_paused", "stopped", "rate_limited", "no_worker", "no_resource", "quota", "retry"]);
 
 export const waitingForWorkflow = "waiting for its workflow";
