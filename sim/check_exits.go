@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/node/diskwatch"
 	"github.com/elasticcode/flow/internal/partition"
 	"github.com/elasticcode/flow/raftstore"
 )
@@ -26,8 +27,8 @@ var (
 // takes; those must name it. It also reports the panics and invalid state transitions of actors.
 func checkExits(h History) (out []Violation) {
 	type state struct {
-		sick, damaged, removed, older bool
-		named                         bool // this instance has said why it ends
+		sick, hung, damaged, removed, older bool
+		named                               bool // this instance has said why it ends
 	}
 	states := map[string]*state{}
 	for _, e := range h {
@@ -45,6 +46,10 @@ func checkExits(h History) (out []Violation) {
 			s.older = true
 		case e.Line == "disk fails":
 			s.sick = true
+		case e.Line == noteHangs || e.Line == noteResponds:
+			s.hung = e.Line == noteHangs
+		case word == "failed" && s.hung && strings.Contains(e.Line, diskwatch.StalledText):
+			s.named = true
 		case word == "rotten":
 			s.damaged = true
 		case e.Line == "removed":

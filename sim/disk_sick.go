@@ -14,6 +14,33 @@ type sickness struct {
 	badSyncs int   // so many syncs fail; what they should have written never gets there, whatever later ones say
 	lag      int64 // how long a sync takes, in ns
 	full     bool  // less is free than nodes keep in reserve
+
+	hungUntil    int64  // no sync returns before this time
+	limitedUntil int64  // until this time, writes use up free
+	free         int64  // bytes
+	exhausted    func() // called when a write fails for lack of space
+}
+
+const (
+	// byteWeight is how much space a written byte uses, so that a short run can fill a disk.
+	byteWeight = 2048
+	// exitTime is how long a node may take to exit once it has decided to.
+	exitTime = 2 * time.Second
+)
+
+func (d *disk) recentlyHung() bool { return d.now() < d.hungUntil+int64(exitTime) }
+
+func (d *disk) limited() bool { return d.now() < d.limitedUntil }
+
+// allocate uses the space for a file's growth, and reports whether there was enough.
+func (d *disk) allocate(name string, growth int) bool {
+	if growth <= 0 || !d.limited() || !strings.HasPrefix(name, dataDir+"/") {
+		return true
+	}
+	if d.free = max(0, d.free-int64(growth)*byteWeight); d.free == 0 {
+		d.exhausted()
+	}
+	return d.free > 0
 }
 
 // dataDir is what a disk is for. The rest, as the program itself, is elsewhere.

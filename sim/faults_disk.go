@@ -16,6 +16,8 @@ const (
 	faultBadSync  = "badsync"
 	faultSlowSync = "slowsync"
 	faultFull     = "full"
+	faultHungDisk = "hungdisk"
+	faultFill     = "fill"
 	faultBack     = "rollback"
 )
 
@@ -23,6 +25,7 @@ const (
 const (
 	faultDiskFor = 5 * time.Second
 	mostSyncTime = 500 * time.Millisecond
+	faultHangFor = 12 * time.Second
 	faultBackFor = 10 * time.Second
 	// leastCopies is how many voters each group has at least when a disk rots:
 	// with fewer there may be no good copy.
@@ -50,6 +53,12 @@ func diskFaults() []kind {
 		{faultBack, "a node's disk is rolled back to an earlier state; once per run", func(rng *rand.Rand, _ int, e *Event) {
 			e.For, e.Count = some(rng, faultBackFor), rng.IntN(2)
 		}, rollBack},
+		{faultHungDisk, "no sync on a node returns", func(rng *rand.Rand, _ int, e *Event) {
+			e.For = some(rng, faultHangFor)
+		}, hangDisk},
+		{faultFill, "writes use up the disk of one node or of all, and then fail", func(rng *rand.Rand, _ int, e *Event) {
+			e.Count, e.Share, e.For = rng.IntN(2), rng.Float64(), some(rng, faultHangFor)
+		}, limitDisks},
 	}
 }
 
@@ -121,6 +130,31 @@ func fillDisk(w *World, e Event) {
 	m := w.machines[e.Node]
 	m.disk.full = true
 	w.after(e.For, func() { m.disk.full = false })
+}
+
+// noteHangs and noteResponds enclose the time in which a node may exit because of a stalled disk.
+const noteHangs, noteResponds = "disk hangs", "disk responds"
+
+func hangDisk(w *World, e Event) {
+	m := w.machines[e.Node]
+	m.disk.hungUntil = max(m.disk.hungUntil, min(w.now+int64(e.For), w.until))
+	w.record(m.name, m.boots, noteHangs)
+	w.at(m.disk.hungUntil+int64(exitTime), func() {
+		if !m.disk.recentlyHung() {
+			w.record(m.name, m.boots, noteResponds)
+		}
+	})
+}
+
+// limitDisks leaves from a half to one and a half reserves free, by Share. If Count is 1, it does so
+// on all servers.
+func limitDisks(w *World, e Event) {
+	for _, m := range w.nodes() {
+		if (e.Count == 1 || m.index == e.Node) && !m.disk.limited() {
+			m.disk.limitedUntil, m.disk.free = min(w.now+int64(e.For), w.until), int64((0.5+e.Share)*reserve)
+			m.disk.exhausted = func() { m.sick(w, time.Duration(m.disk.limitedUntil-w.now)) }
+		}
+	}
 }
 
 // backDown is how long a node is down while its disk is copied, or put back.

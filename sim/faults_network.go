@@ -16,6 +16,7 @@ const (
 	faultDuplicate = "duplicate"
 	faultReorder   = "reorder"
 	faultClog      = "clog"
+	faultOneWay    = "oneway"
 	faultReset     = "reset"
 )
 
@@ -53,6 +54,9 @@ func networkFaults() []kind {
 		{faultDuplicate, "packets arrive twice on a link", onLinkShared(1), worsen(func(c *condition, share float64) { c.twice = share })},
 		{faultReorder, "packets are reordered on a link", onLinkShared(1), worsen(func(c *condition, share float64) { c.held = share })},
 		{faultClog, "a link stalls, then delivers everything in a burst", onLink, clog},
+		{faultOneWay, "a link between two machines fails in one direction", func(rng *rand.Rand, nodes int, e *Event) {
+			e.Peer, e.Count, e.For = rng.IntN(nodes), 1+rng.IntN(2), some(rng, faultCut)
+		}, func(w *World, e Event) { w.cut(w.links(e), e.For) }},
 		{faultReset, "all streams between two machines break", onLink, func(w *World, e Event) {
 			w.net.resets(w.machines[e.Node], w.peer(e))
 		}},

@@ -65,6 +65,9 @@ func (h *handle) Pwrite(b []byte, at int64) (int, sys.Errno) {
 	if h.disk.fails(h.name) {
 		return 0, sys.EIO
 	}
+	if !h.disk.allocate(h.name, int(at)+len(b)-len(h.inode.data)) {
+		return 0, sys.EIO // wazero has no ENOSPC
+	}
 	h.inode.write(int(at), b)
 	return len(b), 0
 }

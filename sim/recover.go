@@ -23,6 +23,10 @@ func (w *World) recover(m *machine) {
 			m.disk.crash(m.rng)
 		}
 		w.again(m)
+	case m.disk.recentlyHung() && !m.damaged:
+		m.disk.crash(m.rng) // the hung writes may be lost
+		m.downFor = max(0, m.disk.hungUntil-w.now)
+		w.again(m)
 	case m.damaged:
 		w.at(w.now+int64(replaceAfter), func() { w.replace(m) })
 	}

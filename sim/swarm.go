@@ -74,6 +74,9 @@ func (o Options) varied(seed uint64) Options {
 	if o.Nodes == 0 {
 		o.Nodes = sizes[rng.IntN(len(sizes))]
 	}
+	if outage, ok := o.asOutage(stream(seed, "outage")); ok && seed%outageOneIn == 0 {
+		return outage
+	}
 	if o.Workers == 0 && o.Flow == nil && (seed%4 == 1 || seed%8 == 0) {
 		o.Workers = 1 + rng.IntN(swarmWorkers)
 	}

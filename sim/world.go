@@ -109,6 +109,9 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	if o.Flow == nil {
 		o.Flow = o.defaultFlow()
 	}
+	if _, ok := o.witness(); ok {
+		o.Flow = withProbes(*o.Flow)
+	}
 	if o.Callers == 0 {
 		o.Callers = DefaultCallers
 	}
@@ -145,7 +148,7 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 		m.kill()
 		w.record(m.name, m.boots, fmt.Sprintf("memory %d", m.memory))
 	}
-	broken := inOrder(w.broken, Check(w.history), checkCPUs(o, w.script, w.history), checkLogs(w.logs, w.history), checkBackups(w.backups, w.history), checkRecovered(w.survivors, w.logs, w.history))
+	broken := inOrder(w.broken, Check(w.history), checkAvailability(o, w.history), checkCPUs(o, w.script, w.history), checkLogs(w.logs, w.history), checkBackups(w.backups, w.history), checkRecovered(w.survivors, w.logs, w.history))
 	return &Result{Hash: w.trace.String(), Lines: w.trace.lines, History: w.history, Violations: broken,
 		Faults: w.count, Script: w.script, Simulated: o.For, Took: time.Since(began), machines: w.machines}, ctx.Err()
 }
@@ -174,6 +177,9 @@ func (w *World) build() {
 		addresses = append(addresses, m.address().String()+":7460")
 	}
 	clients := w.machine("clients")
+	if index, ok := w.options.witness(); ok {
+		clients.env = append(clients.env, [2]string{twin.WitnessVariable, w.machines[index].name + " " + addresses[index]})
+	}
 	for range w.options.Workers {
 		w.addWorker()
 	}

@@ -45,6 +45,9 @@ func runClients() error {
 		wait.Go(func() { l.call(ctx, caller) })
 	}
 	for _, s := range l.flow.Sockets {
+		if s.Function == twin.Probe {
+			wait.Go(func() { l.probe(ctx, s.Name) })
+		}
 		if s.Backlog > 0 {
 			wait.Go(func() { l.fill(ctx, s) })
 		}
@@ -96,6 +99,7 @@ const queue = "jobs"
 func (l load) prepare(ctx context.Context) error {
 	c := l.connect()
 	defer c.Close()
+	awaitWitness(ctx, c)
 	for _, o := range l.objects() {
 		o.Enabled, o.RequestedStatus = true, "running"
 		if _, err := c.Create(ctx, o); err != nil {
@@ -145,6 +149,7 @@ func (l load) objects() []*messages.Object {
 	if !upgrading() { // the older release rejects the field, and spreads processors anyway
 		spreadProcessors(all)
 	}
+	pinProbes(all)
 	return all
 }
 

@@ -119,6 +119,7 @@ func mutations() []mutation {
 		{bug: plant.StaleRead, faults: []string{"partition", "split"}, flow: "model.yaml", callers: 1, during: 10 * time.Second},
 		{bug: plant.CommitPastEnd, points: []string{"slow-request"}},
 		{bug: plant.ChangeSentEarly, corpus: "early-change.json"},
+		{bug: plant.StallIgnored, corpus: "hung-disk.json"},
 		{bug: plant.LeapBelieved, corpus: "long/leap.json"},
 		{bug: plant.WentBack, corpus: "rollback.json"},
 		{bug: plant.OutboxLeftBehind, faults: []string{"transfer", "kill"}},

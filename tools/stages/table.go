@@ -111,7 +111,7 @@ var stages = []stage{
 	{name: "sim-planted", suite: long, about: "the simulator finds planted bugs", heavy: true, after: []string{"binaries", "wasm"}, script: `
 		make -s bin/plants.wasm
 		` + goTest + ` -count=1 -tags e2e,grpcnotrace ./internal/fault/plant
-		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early`},
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early,stall-ignored`},
 }
 
 // These are the parts that several scripts share.
