@@ -19,12 +19,13 @@ import (
 
 const externalStarts = 3
 
-// externalApp has the same function as the module of the other loads.
-const externalApp = `from elasticcode import task
-from ` + module + ` import ` + function + ` as work
+// externalApp runs on both sides of the comparison, under two names.
+const externalApp = `import os
+from elasticcode import task
 
-work.__module__ = __name__
-work = task(name="` + socketPython + `.external")(work)
+@task(name="` + socketPython + `." + os.environ.get("BENCH_SIDE", "external"))
+def work(message):
+    return "TEXT:" + message
 `
 
 // externalLoads compares the start of an external node with that of celery worker, and its call rate
@@ -154,16 +155,25 @@ func (w *network) externalRate(ctx context.Context, o options, r *Report) error 
 	if err := w.addPool(ctx, o, pool, "git", "http://"+w.Nodes[0].Address()); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(repositoryIn(w.dir), "plain.py"), []byte(externalApp), 0o644); err != nil {
+	app := filepath.Join(w.dir, "app")
+	if err := errors.Join(os.Mkdir(app, 0o755), os.WriteFile(filepath.Join(app, "plain.py"), []byte(externalApp), 0o644)); err != nil {
 		return err
 	}
-	_, stop, err := w.startExternal(ctx, o, "plain", fmt.Sprint(slots), repositoryIn(w.dir), "--app=plain", fmt.Sprint("--cpus=", 2*slots))
+	repository, err := chaos.MakeRepository(ctx, app, app+"-git")
+	if err != nil {
+		return err
+	}
+	out, err := w.CLI(ctx, w.Nodes[0].Address(), nil, "spawn", "-n", "built", "-g", repository, "--app=plain", "--scheduler=git", "--env=BENCH_SIDE=built", "-w", fmt.Sprint(slots))
+	if err != nil || out.Code != 0 {
+		return fmt.Errorf("spawn: %v %s", err, out.Stderr)
+	}
+	_, stop, err := w.startExternal(ctx, o, "plain", fmt.Sprint(slots), app, "--app=plain", fmt.Sprint("--cpus=", 2*slots))
 	if err != nil {
 		return err
 	}
 	defer stop()
 	for _, inFlight := range []int{1, 256} {
-		ratio, err := w.rateRatio(ctx, o, [2]string{socketPython + ".git", socketPython + ".external"}, inFlight)
+		ratio, err := w.rateRatio(ctx, o, [2]string{socketPython + ".built", socketPython + ".external"}, inFlight)
 		if err != nil {
 			return err
 		}
