@@ -59,8 +59,8 @@ func repeated(interval time.Duration) reminder {
 
 func (a *actor) deleteState() { a.changes.DeleteState, a.changes.Reminders = true, nil }
 
-func (a *actor) notify(v any) {
-	text, err := encode(inlineBlobs{}, "the notification", v, maxStored)
+func (a *actor) notify(running *attempt, v any) {
+	text, err := encode(inlineBlobs{noBlobs{running}}, "the notification", v, maxStored)
 	if a.fail(err) == nil {
 		a.changes.Notifications = append(a.changes.Notifications, text)
 	}
@@ -88,6 +88,7 @@ func (a *actor) commit(blobs blobStore) (err error) {
 	// Maps and notifications belong to a stored state, and a write to a map must change its tag.
 	if a.state.stored == nil {
 		c.State = a.state.loaded
+		err = cmp.Or(err, checkValue(blobs, nextMethod, "the actor's state", a.state.value, c.State))
 	} else if len(c.Maps) > 0 {
 		c.State = a.state.stored
 	}

@@ -177,14 +177,20 @@ func (f *File) UnmarshalJSON(text []byte) error {
 	return nil
 }
 
-// A blobStore moves the data of stored blobs for a client or for an attempt.
+// A blobStore moves the data of stored blobs for a client or for an attempt, and logs their
+// warnings about values.
 type blobStore interface {
 	store(data *io.SectionReader) (url string, err error)
 	open(h handle) (io.ReadCloser, error)
+	warn(what, problem string)
 }
 
 // noBlobs is the blobStore of durable functions, which cannot do I/O.
-type noBlobs struct{}
+type noBlobs struct {
+	running *attempt // gets the warnings, and may be nil
+}
+
+func (d *Durable) blobs() noBlobs { return noBlobs{d.live.Load()} }
 
 func (noBlobs) store(*io.SectionReader) (string, error) {
 	return "", rejectf(ErrBadResult, "a durable function cannot send a local file or more than %d bytes of binary data; return a flow.File from a step", maxInline)

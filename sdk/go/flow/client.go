@@ -36,6 +36,7 @@ type Config struct {
 type Client struct {
 	transport api.Transport
 	stalls    context.Context // under flowtest, it is cancelled with the reason for the first stall
+	warnings  warningSet
 }
 
 // NewClient returns a client. It checks the given addresses, but connects only on the first request.
@@ -139,12 +140,13 @@ func run[Out any](ctx context.Context, c *Client, t target, options []Option) (o
 type clientBlobs struct {
 	ctx       context.Context
 	transport *api.Transport
+	warnings  *warningSet
 	socket    string
 	uploads   []string
 }
 
 func (c *Client) blobs(ctx context.Context, socket string) *clientBlobs {
-	return &clientBlobs{ctx: ctx, transport: &c.transport, socket: socket}
+	return &clientBlobs{ctx: ctx, transport: &c.transport, warnings: &c.warnings, socket: socket}
 }
 
 func (b *clientBlobs) store(data *io.SectionReader) (string, error) {

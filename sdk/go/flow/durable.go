@@ -107,7 +107,7 @@ func (d *Durable) Logger() *slog.Logger {
 // items with 256 KiB of JSON.
 func (d *Durable) Emit(item any) error {
 	d.enter()
-	text, err := encode(noBlobs{}, "the item", item, maxStored)
+	text, err := encode(d.blobs(), "the item", item, maxStored)
 	if err != nil {
 		return err
 	}
@@ -137,7 +137,7 @@ func (d *Durable) continueAsNew(t target) error {
 	if d.enter(); t.socket != d.function.name {
 		return rejectf(ErrBadResult, "%s cannot continue as %s, but only as itself", d.function.name, t.socket)
 	}
-	arguments, err := t.arguments(noBlobs{})
+	arguments, err := t.arguments(d.blobs())
 	if err == nil {
 		d.continuation = arguments
 	}
@@ -166,7 +166,7 @@ func (d *Durable) CancelReminder(m Method[None, None]) {
 func (d *Durable) DeleteState() { d.ownActor().deleteState() }
 
 // Notify is like [Tx.Notify]. It panics outside a durable method.
-func (d *Durable) Notify(v any) { d.ownActor().notify(v) }
+func (d *Durable) Notify(v any) { d.ownActor().notify(d.live.Load(), v) }
 
 func (d *Durable) ownActor() *actor {
 	if d.enter(); d.actor == nil {

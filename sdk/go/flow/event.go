@@ -97,7 +97,7 @@ type Asked[In, Out any] struct {
 // Reply sends the reply when the turn commits. If it cannot be encoded, the sender gets that error.
 func (a Asked[In, Out]) Reply(d *Durable, out Out) {
 	d.enter()
-	text, err := encode(noBlobs{}, "the reply", &out, maxValue)
+	text, err := encode(d.blobs(), "the reply", &out, maxValue)
 	d.replyOnce(a.id, text, err)
 }
 
@@ -168,7 +168,7 @@ func (d *Durable) nextAnswer(event string, replies bool, options []Option, decod
 	w := &eventWait{awaited{Event: event, Since: d.turn.Time, Line: line, Replies: replies}, decode}
 	o, err := readOptions(onWait, options)
 	if err == nil && o.question != nil {
-		w.Question, err = encode(noBlobs{}, "the question", o.question, maxStored)
+		w.Question, err = encode(d.blobs(), "the question", o.question, maxStored)
 	}
 	if err := cmp.Or(err, checkEvent(event)); err != nil {
 		return d.reject(err)

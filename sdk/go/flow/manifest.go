@@ -81,7 +81,7 @@ func (a app) manifest() []byte {
 		functions = append(functions, a.describe(a[name]))
 		sockets = append(sockets, object{"name": name, "socket": object{"function": name}})
 	}
-	return mustMarshal(object{"functions": functions, "sockets": sockets})
+	return mustMarshal(object{"functions": functions, "sockets": sockets, "warnings": a.warnings()})
 }
 
 // describe returns the JSON form of flow.v1.Function.
@@ -111,7 +111,7 @@ func (a app) describe(f *function) object {
 }
 
 func (a app) settings(f *function) (settings []object) {
-	options := slices.Clone(f.options)
+	options := slices.Clone(joinNoRetry(f.options))
 	if f.state != nil { // the expiry belongs to the class
 		for _, name := range slices.Sorted(maps.Keys(a)) {
 			for _, o := range a[name].options {
@@ -122,7 +122,7 @@ func (a app) settings(f *function) (settings []object) {
 		}
 	}
 	for _, o := range options {
-		if o.name != "" && o.name != "readonly" && o.name != "pure" {
+		if o.name != "" && o.name != "readonly" && o.name != "pure" && o.name != "uses" {
 			settings = append(settings, object{"name": o.name, "value": o.text()})
 		}
 	}

@@ -2,6 +2,7 @@ package flow
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -99,8 +100,24 @@ type callOptions struct {
 	question any
 }
 
-func readOptions(place scope, options []Option) (c callOptions, err error) {
+// joinNoRetry combines repeated [NoRetry] options into one.
+func joinNoRetry(options []Option) []Option {
+	var types []ErrorType
+	count := 0
 	for _, o := range options {
+		if more, ok := o.value.([]ErrorType); ok && o.name == "no_retry" {
+			types, count = append(types, more...), count+1
+		}
+	}
+	if count < 2 {
+		return options
+	}
+	others := slices.DeleteFunc(slices.Clone(options), func(o Option) bool { return o.name == "no_retry" })
+	return append(others, NoRetry(slices.Compact(slices.Sorted(slices.Values(types)))...))
+}
+
+func readOptions(place scope, options []Option) (c callOptions, err error) {
+	for _, o := range joinNoRetry(options) {
 		if err := o.check(place); err != nil {
 			return c, err
 		}

@@ -42,6 +42,16 @@ func (a app) probe(call wire.Call) ([]byte, error) {
 		_, misfit = f.input(emptyBlobs{}, wire.Elements(last))
 	case "?state_misfit":
 		misfit = decode(emptyBlobs{}, "the state", last, reflect.New(f.state).Interface())
+	case "?map_misfit":
+		declared, ok := a.declaredMap(classOf(f.name), arguments[1])
+		if !ok {
+			return marshal(nil)
+		}
+		var entries [][2]raw
+		misfit = unmarshal(last, &entries)
+		for i := 0; misfit == nil && i < len(entries); i++ {
+			misfit = declared.misfit(entries[i])
+		}
 	default:
 		return nil, fmt.Errorf("%s: %w", call.Function, errors.ErrUnsupported)
 	}
@@ -49,4 +59,15 @@ func (a app) probe(call wire.Call) ([]byte, error) {
 		return marshal("")
 	}
 	return marshal(failureOf(misfit).Message)
+}
+
+func (a app) declaredMap(class, name string) (declaredMap, bool) {
+	for _, f := range a {
+		for _, o := range f.options {
+			if m, ok := o.value.(declaredMap); ok && m.name == name && classOf(f.name) == class {
+				return m, true
+			}
+		}
+	}
+	return declaredMap{}, false
 }

@@ -39,7 +39,7 @@ func Step[In, Out any](d *Durable, name string, f func(context.Context, In) (Out
 		if err := checkExported("the result of step "+name, reflect.TypeFor[Out]()); err != nil {
 			return nil, err
 		}
-		text, err = encode(blobs, "the input of step "+name, &in, maxValue)
+		text, err = encodeFor(sameProgram, blobs, "the input of step "+name, &in, maxValue)
 		r.input = text
 		return r, err
 	})
@@ -50,7 +50,11 @@ func Step[In, Out any](d *Durable, name string, f func(context.Context, In) (Out
 			if err := decode(a, "the input", text, &in); err != nil {
 				return nil, err
 			}
-			return a.result(byPointer(f(a.ctx, in)))
+			out, err := f(a.ctx, in)
+			if err != nil {
+				return nil, err
+			}
+			return encodeFor(sameProgram, a, "the result", &out, a.runner.hello.MaxResult)
 		}
 	}
 	return Future[Out]{step}
@@ -58,7 +62,7 @@ func Step[In, Out any](d *Durable, name string, f func(context.Context, In) (Out
 
 func (d *Durable) add(build func(blobStore) (*request, error)) *future {
 	line := d.enter()
-	r, err := build(noBlobs{})
+	r, err := build(d.blobs())
 	if err != nil {
 		return d.reject(err)
 	}

@@ -48,7 +48,14 @@ func (s state) marshal() (raw, error) {
 // changed returns the state to store, or nil if the method has not changed it.
 func (s state) changed(blobs blobStore) (raw, error) {
 	text, err := s.marshal()
-	if err != nil || bytes.Equal(text, s.stored) || bytes.Equal(text, s.loaded) {
+	if err != nil {
+		return nil, err
+	}
+	// A change to a part that JSON drops leaves the text unchanged.
+	if bytes.Equal(text, s.stored) || bytes.Equal(text, s.loaded) {
+		return nil, checkValue(blobs, sameProgram, "the actor's state", s.value, text)
+	}
+	if err := checkValue(blobs, nextMethod, "the actor's state", s.value, text); err != nil {
 		return nil, err
 	}
 	if s.stored != nil && s.loaded != nil {

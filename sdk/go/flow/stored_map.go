@@ -23,6 +23,25 @@ const maxPage = 1000
 // to changes the entry. Any error of these operations also fails the method.
 type StoredMap[K comparable, V any] string
 
+// Uses declares the types of one of an actor's maps, so that "flowcli check" can test the stored entries.
+// It applies to [HandleMethod], and one method of the class is enough.
+func Uses[K comparable, V any](m StoredMap[K, V]) Option {
+	return Option{"Uses", "uses", declaredMap{string(m), func(entry [2]raw) error {
+		_, err := decodeKey[K](entry[0])
+		return cmp.Or(err, decode(inlineBlobs{}, m.place(entry[0]), entry[1], new(V)))
+	}}, onMethod}
+}
+
+type declaredMap struct {
+	name   string
+	misfit func(entry [2]raw) error
+}
+
+// place names an entry in errors, so that the user can delete one that does not decode.
+func (m StoredMap[K, V]) place(key raw) string {
+	return "the entry " + string(key) + " of the map " + string(m)
+}
+
 // An Entry is a key of a [StoredMap] with its value.
 type Entry[K comparable, V any] struct {
 	Key   K
@@ -174,7 +193,7 @@ func (m StoredMap[K, V]) read(tx *Tx, open *openMap, query object) (entries []*m
 		e := open.entries[string(k.text)]
 		if e == nil {
 			e = &mapEntry{mapKey: k, key: key, value: new(V), stored: pair[1]}
-			if err := decode(inlineBlobs{}, "a value of the map "+string(m), e.stored, e.value); err != nil {
+			if err := decode(inlineBlobs{}, m.place(k.text), e.stored, e.value); err != nil {
 				return nil, false, err
 			}
 			e.loaded, _ = marshal(e.value) // the commit reports an error
@@ -216,7 +235,7 @@ func (tx *Tx) writeMaps() error {
 			e := open.entries[key]
 			write := []raw{e.text}
 			if e.value != nil {
-				text, err := encode(inlineBlobs{}, "a value of the map "+name, e.value, maxEntry)
+				text, err := encodeFor(sameProgram, inlineBlobs{noBlobs{tx.attempt}}, "a value of the map "+name, e.value, maxEntry)
 				if err != nil {
 					return err
 				}

@@ -95,7 +95,7 @@ func (a *attempt) append(item, checkpoint *any) (err error) {
 		itemText, err = encode(a, "the item", item, maxStored)
 	}
 	if checkpoint != nil && err == nil {
-		checkpointText, err = encode(a, "the checkpoint", checkpoint, maxStored)
+		checkpointText, err = encodeFor(sameProgram, a, "the checkpoint", checkpoint, maxStored)
 	}
 	if err != nil {
 		return err

@@ -89,14 +89,14 @@ func (d *Durable) commit(out any, err error, limit int) ([]byte, error) {
 		}
 	}
 	if err == nil && d.actor != nil {
-		if err = d.actor.commit(noBlobs{}); err == nil && d.continuation != nil && d.actor.hasChanged() {
+		if err = d.actor.commit(d.blobs()); err == nil && d.continuation != nil && d.actor.hasChanged() {
 			err = rejectf(ErrBadResult, "a method cannot continue as new after it has changed its actor; those changes are committed only with a result")
 		}
 	}
 	if err != nil || d.continuation != nil {
 		return nil, err
 	}
-	return encode(noBlobs{}, "the result", out, limit)
+	return encode(d.blobs(), "the result", out, limit)
 }
 
 // conclude records how the function has ended. The round ends after its steps have.

@@ -54,7 +54,7 @@ func (tx *Tx) CancelReminder(m Method[None, None]) { tx.open().remind(m, reminde
 func (tx *Tx) DeleteState() { tx.open().deleteState() }
 
 // Notify sends a value to the clients that watch the actor, exactly once and in order.
-func (tx *Tx) Notify(v any) { tx.open().notify(v) }
+func (tx *Tx) Notify(v any) { tx.open().notify(tx.attempt, v) }
 
 func (tx *Tx) open() *actor {
 	if tx.closed.Load() {

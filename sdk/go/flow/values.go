@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"unicode/utf8"
 
+	"github.com/elasticcode/flow/sdk/go/internal/loss"
 	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
@@ -77,12 +78,20 @@ func checkExported(what string, t reflect.Type) error {
 // encode returns a value's JSON, after it has stored the value's large blobs. what names the value in
 // errors.
 func encode(blobs blobStore, what string, v any, limit int) (raw, error) {
+	return encodeFor(anyLanguage, blobs, what, v, limit)
+}
+
+// encodeFor is encode for a known reader. Unless that is anyLanguage, v must be a pointer.
+func encodeFor(by reader, blobs blobStore, what string, v any, limit int) (raw, error) {
 	if err := checkExported(what, reflect.TypeOf(v)); err != nil {
 		return nil, err
 	}
 	text, err := marshal(v)
 	if err != nil {
 		return nil, rejectf(ErrBadResult, "cannot encode %s: %v", what, err)
+	}
+	if err := checkValue(blobs, by, what, v, text); err != nil {
+		return nil, err
 	}
 	if text, err = storeBlobs(blobs, text); err != nil {
 		return nil, err
@@ -109,6 +118,9 @@ func decode(blobs blobStore, what string, text []byte, v any) (err error) {
 	}
 	if err != nil {
 		return rejectf(ErrBadValue, "cannot decode %s: %v", what, err)
+	}
+	if problem := loss.Ignored(reflect.TypeOf(v), text); problem != "" {
+		return rejectf(ErrBadValue, "cannot decode %s: %s", what, problem)
 	}
 	return nil
 }

@@ -1,0 +1,102 @@
+package flow
+
+import (
+	"log/slog"
+	"maps"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/elasticcode/flow/sdk/go/internal/loss"
+)
+
+// A reader says which code decodes a value.
+type reader int
+
+const (
+	anyLanguage reader = iota // it may declare another type
+	sameProgram
+	nextMethod // of the actor, which cannot run without its state
+)
+
+// checkValue reports what JSON changes in a value. Most findings are warnings, because the reader may
+// not need that part.
+func checkValue(blobs blobStore, by reader, what string, v any, text raw) error {
+	found := loss.In(v, text)
+	var unreadable error
+	if by != anyLanguage && slices.ContainsFunc(found, func(f loss.Finding) bool { return f.Kind == loss.Unreadable }) {
+		unreadable = tryDecoding(reflect.TypeOf(v).Elem(), text)
+	}
+	for _, f := range found {
+		switch {
+		case f.Kind == loss.Opaque:
+			return rejectf(ErrBadResult, "cannot encode %s: %s", what, f.Text)
+		case f.Kind == loss.Unreadable && unreadable != nil && by == nextMethod:
+			return rejectf(ErrBadResult, "%s could not be loaded again (%v): %s", what, unreadable, f.Text)
+		case f.Kind == loss.Changed, f.Kind == loss.Unreadable && unreadable != nil, f.Kind == loss.Nanoseconds && by == anyLanguage:
+			blobs.warn(what, f.Text)
+		}
+	}
+	return nil
+}
+
+func tryDecoding(t reflect.Type, text raw) (err error) {
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			err = panicError(recovered)
+		}
+	}()
+	return unmarshal(text, reflect.New(t).Interface())
+}
+
+// A warningSet has the problems that were reported. They name only types, so their number is limited.
+type warningSet struct{ reported sync.Map }
+
+func (s *warningSet) isNew(problem string) bool {
+	_, known := s.reported.LoadOrStore(problem, true)
+	return !known
+}
+
+// warn writes to the call's log, once for each worker. a is nil during a replay.
+func (a *attempt) warn(what, problem string) {
+	if a == nil || !a.runner.client.warnings.isNew(problem) {
+		return
+	}
+	message := "flow: in " + what + ", " + problem
+	a.show(nil, logHandler{}.format(slog.NewRecord(time.Now(), slog.LevelWarn, message, 0), a.runner.hello.LogMarks))
+	if a.runner.onStall != nil { // flowtest does not show the logs of calls
+		slog.Warn(message)
+	}
+}
+
+func (b noBlobs) warn(what, problem string) { b.running.warn(what, problem) }
+
+func (b *clientBlobs) warn(what, problem string) {
+	if a := attemptOf(b.ctx); a != nil {
+		a.warn(what, problem)
+	} else if b.warnings.isNew(problem) {
+		slog.WarnContext(b.ctx, "flow: in "+what+", "+problem)
+	}
+}
+
+// warnings returns what a deployment prints about the types of the functions. Each problem is named once.
+func (a app) warnings() (all []string) {
+	var set warningSet
+	for _, name := range slices.Sorted(maps.Keys(a)) {
+		add := func(what string, t reflect.Type, kinds ...loss.Kind) {
+			for _, f := range loss.Declared(t) {
+				if slices.Contains(kinds, f.Kind) && set.isNew(f.Text) {
+					all = append(all, name+": in "+what+", "+f.Text)
+				}
+			}
+		}
+		f := a[name]
+		add("the input", f.in, loss.Opaque, loss.Nanoseconds, loss.Unsupported, loss.Unreadable)
+		add("the result", f.out, loss.Opaque, loss.Nanoseconds, loss.Unsupported)
+		if f.state != nil {
+			add("the actor's state", f.state, loss.Unsupported, loss.Unreadable)
+		}
+	}
+	return all
+}

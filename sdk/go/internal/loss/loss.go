@@ -1,0 +1,171 @@
+// Package loss finds the parts of a Go value that encoding/json would drop or change.
+package loss
+
+import (
+	"bytes"
+	"encoding/json"
+	"reflect"
+	"slices"
+	"time"
+)
+
+// A Kind says what happens to a part of a value.
+type Kind int
+
+// The kinds of findings.
+const (
+	Changed     Kind = iota // it arrives with another value
+	Unreadable              // it probably does not decode into its own type
+	Opaque                  // it is a protobuf message whose content is lost
+	Nanoseconds             // it is a time.Duration, which other languages misread
+	Unsupported             // its type has no JSON
+)
+
+// A Finding describes a part by its type or field. It never contains data.
+type Finding struct {
+	Kind Kind
+	Text string
+}
+
+const (
+	maxDepth = 10_000 // that encoding/json decodes
+
+	interfaceText = " is an interface, which JSON cannot restore; declare a concrete type, such as a string for an error"
+	opaqueText    = " is a protobuf message of the opaque API, whose unexported fields JSON would lose; convert it with protojson, and declare a json.RawMessage"
+	durationText  = " is sent as nanoseconds, but Python reads and writes a timedelta as seconds; send seconds, or if only Go reads it, declare your own type, as in `type Wait time.Duration`"
+)
+
+// In returns the distinct findings in a value whose JSON is text. It decodes only the parts that have
+// their own JSON methods, and skips the types that cannot change.
+func In(v any, text []byte) []Finding {
+	var s search
+	if v != nil {
+		s.visit(reflect.ValueOf(v), "", 0)
+	}
+	if replacesBytes(text) {
+		s.found = append(s.found, Finding{Changed, "a string is not valid UTF-8, so some of its bytes become U+FFFD; use flow.Bytes"})
+	}
+	return s.found
+}
+
+// replacesBytes reports whether JSON has the escape that encoding/json writes only for invalid UTF-8.
+func replacesBytes(text []byte) bool {
+	escape := []byte(`\ufffd`)
+	return bytes.Contains(text, escape) && bytes.Contains(bytes.ReplaceAll(text, []byte(`\\`), nil), escape)
+}
+
+type search struct {
+	found []Finding
+	seen  []site
+}
+
+type site struct{ place, problem string }
+
+// add records a problem of a struct's field, or of a type if place is empty.
+func (s *search) add(kind Kind, place string, t reflect.Type, problem string) {
+	if place == "" {
+		place = t.String()
+	}
+	if at := (site{place, problem}); !slices.Contains(s.seen, at) {
+		s.seen, s.found = append(s.seen, at), append(s.found, Finding{kind, place + problem})
+	}
+}
+
+// visit searches a value. place names the nearest field that contains it.
+func (s *search) visit(v reflect.Value, place string, depth int) {
+	t := v.Type()
+	switch p := planOf(t); {
+	case p.exact:
+	case depth >= maxDepth:
+		s.add(Unreadable, place, t, " is nested too deeply; use a slice")
+	case t == durationType:
+		if !v.IsZero() {
+			s.add(Nanoseconds, place, t, durationText)
+		}
+	case t == numberType:
+		if v.IsZero() {
+			s.add(Changed, place, t, " is an empty json.Number, which arrives as 0; add omitempty")
+		}
+	case t == timeType && v.CanInterface():
+		if _, offset := v.Interface().(time.Time).Zone(); offset%60 != 0 {
+			s.add(Changed, place, t, " has a zone offset with seconds, which are dropped; convert it to UTC")
+		}
+	case p.custom && v.CanInterface():
+		if s.readBack(v, place); !p.marshals {
+			s.visitParts(v, p, place, depth)
+		}
+	case !p.marshals:
+		s.visitParts(v, p, place, depth)
+	}
+}
+
+func (s *search) visitParts(v reflect.Value, p *plan, place string, depth int) {
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		if v.IsNil() {
+			return
+		}
+		if v.Kind() == reflect.Interface && v.NumMethod() > 0 {
+			s.add(Unreadable, place, v.Type(), interfaceText)
+		}
+		s.visit(v.Elem(), place, depth)
+	case reflect.Slice, reflect.Array:
+		for i := range v.Len() {
+			s.visit(v.Index(i), place, depth+1)
+		}
+	case reflect.Map:
+		for entries := v.MapRange(); entries.Next(); {
+			s.visit(entries.Value(), place, depth+1)
+		}
+	case reflect.Struct:
+		for _, f := range p.fields {
+			switch part, err := v.FieldByIndexErr(f.index); {
+			case err != nil: // an embedded pointer is nil
+			case f.problem == "" && !f.omitted(part):
+				s.visit(part, f.place, depth+1)
+			case f.problem != "" && !isEmpty(part):
+				s.add(f.kind, f.place, f.t, f.problem)
+			}
+		}
+	}
+}
+
+// readBack decodes the JSON of a value that has its own JSON methods, and compares the result.
+func (s *search) readBack(v reflect.Value, place string) {
+	const unreadable = " cannot be decoded from its own JSON; give its type matching methods to marshal and unmarshal"
+	t := v.Type()
+	defer func() {
+		if recover() != nil { // for example, in a method of a nil embedded pointer
+			s.add(Unreadable, place, t, unreadable)
+		}
+	}()
+	text := jsonOf(v)
+	if !v.CanAddr() {
+		copied := reflect.New(t).Elem()
+		if copied.Set(v); !bytes.Equal(text, jsonOf(copied)) {
+			s.add(Changed, place, t, " has a marshal method with a pointer receiver, which is not called in a map or an interface; use a pointer")
+		}
+	}
+	got, decoder := reflect.New(t), json.NewDecoder(bytes.NewReader(text))
+	if decoder.UseNumber(); decoder.Decode(got.Interface()) != nil {
+		s.add(Unreadable, place, t, unreadable)
+	} else if field, differs := difference(v, got.Elem(), place, map[visited]bool{}); differs {
+		s.add(Changed, field, t, " would arrive with another value, because of the JSON methods that "+t.String()+" has or embeds")
+	}
+}
+
+// jsonOf returns the JSON of a value in its place, or nil after an error.
+func jsonOf(v reflect.Value) []byte {
+	if v.CanAddr() {
+		v = v.Addr()
+	}
+	text, _ := json.Marshal(v.Interface())
+	return text
+}
+
+func isEmpty(v reflect.Value) bool {
+	if v.Kind() == reflect.Slice || v.Kind() == reflect.Map {
+		return v.Len() == 0
+	}
+	return v.IsZero()
+}
