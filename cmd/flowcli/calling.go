@@ -88,6 +88,7 @@ func (c *cli) call(ctx context.Context, request *messages.RunRequest, f *callFla
 	if ended.Duplicate {
 		c.sentBefore(f.id, "call "+ended.Id)
 	}
+	c.printExpressionWarnings(ctx, net, request, ended)
 	if f.follow {
 		limit := f.timeout.time
 		if limit > 0 {

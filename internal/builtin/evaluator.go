@@ -50,8 +50,9 @@ type previewRequest struct {
 }
 
 type previewResponse struct {
-	Result string
-	Failed *tree.ExpressionError
+	Result   string
+	Failed   *tree.ExpressionError
+	Warnings []string
 }
 
 // Expressions parses expressions for the API, and evaluates previews of them.
@@ -71,16 +72,16 @@ func (x *Expressions) Uses(key, text string) ([]tree.Use, error) { return x.engi
 
 // Preview evaluates a program in a new process, so that no expression can stall the node or exhaust
 // its memory. If an expression fails, the error is a *tree.ExpressionError.
-func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) ([]byte, error) {
+func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) (result []byte, warnings []string, err error) {
 	request, err := json.Marshal(previewRequest{p, variables, run})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	select {
 	case x.running <- struct{}{}:
 		defer func() { <-x.running }()
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return nil, nil, ctx.Err()
 	}
 	limited, cancel := context.WithTimeout(ctx, messages.EvaluatorTimeLimit)
 	defer cancel()
@@ -90,19 +91,19 @@ func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables ma
 	var response previewResponse
 	switch _, exited := errors.AsType[*exec.ExitError](err); {
 	case ctx.Err() != nil:
-		return nil, ctx.Err()
+		return nil, nil, ctx.Err()
 	case exited:
-		return nil, &tree.ExpressionError{Field: p.Key, Reason: "the expression needs too much time or memory; move the work into a function"}
+		return nil, nil, &tree.ExpressionError{Field: p.Key, Reason: "the expression needs too much time or memory; move the work into a function"}
 	case err != nil:
-		return nil, fmt.Errorf("cannot start the process that evaluates workflow expressions: %w", err)
+		return nil, nil, fmt.Errorf("cannot start the process that evaluates workflow expressions: %w", err)
 	}
 	if err := json.Unmarshal(out, &response); err != nil {
-		return nil, fmt.Errorf("internal error: cannot read the result of a workflow expression: %w", err)
+		return nil, nil, fmt.Errorf("internal error: cannot read the result of a workflow expression: %w", err)
 	}
 	if response.Failed != nil {
-		return nil, response.Failed
+		return nil, response.Warnings, response.Failed
 	}
-	return []byte(response.Result), nil
+	return []byte(response.Result), response.Warnings, nil
 }
 
 func servePreview(in io.Reader, out io.Writer) error {
@@ -115,6 +116,7 @@ func servePreview(in io.Reader, out io.Writer) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), evaluationTimeout)
 	defer cancel()
-	result, failed := expr.New().Evaluate(ctx, request.Program, request.Variables, request.Run)
-	return json.NewEncoder(out).Encode(previewResponse{string(result), failed})
+	var warnings []string
+	result, failed := expr.New().Evaluate(expr.WithWarnings(ctx, &warnings), request.Program, request.Variables, request.Run)
+	return json.NewEncoder(out).Encode(previewResponse{string(result), failed, warnings})
 }

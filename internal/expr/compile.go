@@ -42,16 +42,24 @@ type Engine struct {
 
 	mu    sync.Mutex
 	cache map[string]*compiled
+
+	// CEL passes no context to a function, so evaluations run one at a time.
+	evaluating sync.Mutex
+	warnings   *[]string // of the running evaluation; may be nil
 }
 
 // New returns an Engine for the expressions of workflows. It sets up CEL on first use.
 func New() *Engine {
-	return &Engine{env: sync.OnceValues(newWorkflowEnv), unknown: unknownInWorkflow, cache: map[string]*compiled{}}
+	e := &Engine{unknown: unknownInWorkflow, cache: map[string]*compiled{}}
+	e.env = sync.OnceValues(e.newWorkflowEnv)
+	return e
 }
 
 // NewForPages returns an Engine for expressions that read VarPage.
 func NewForPages() *Engine {
-	return &Engine{env: sync.OnceValues(newPageEnv), unknown: unknownInPage, cache: map[string]*compiled{}}
+	e := &Engine{unknown: unknownInPage, cache: map[string]*compiled{}}
+	e.env = sync.OnceValues(e.newPageEnv)
+	return e
 }
 
 func unknownInWorkflow(name string) string {
@@ -173,8 +181,7 @@ func (e *Engine) compileIn(env *cel.Env, text string) (*compiled, *tree.Expressi
 	if r.walk(parsed.NativeRep().Expr(), nil); r.invalid != nil {
 		return nil, r.invalid
 	}
-	rewriteMacros(parsed.NativeRep())
-	checked, issues := env.Check(parsed)
+	checked, issues := check(env, parsed, text)
 	if issues.Err() != nil {
 		first := issues.Errors()[0]
 		return nil, positionOf(first.Location).errorf("%s", e.typeReason(first.Message))
@@ -189,8 +196,7 @@ func (e *Engine) compileIn(env *cel.Env, text string) (*compiled, *tree.Expressi
 		if issues.Err() != nil {
 			return nil, issues.Err()
 		}
-		rewriteMacros(copied.NativeRep())
-		if copied, issues = env.Check(copied); issues.Err() != nil {
+		if copied, issues = check(env, copied, text); issues.Err() != nil {
 			return nil, issues.Err()
 		}
 		roundOperands(copied.NativeRep())

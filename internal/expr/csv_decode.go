@@ -25,15 +25,15 @@ const (
 var errTooManyFields = fmt.Errorf("the text has too many fields (limit %d)", maxCSVFields)
 
 // decodeCSV implements csv.decode.
-func decodeCSV(args ...ref.Val) ref.Val {
-	rows, err := csvRows(args)
+func (e *Engine) decodeCSV(args ...ref.Val) ref.Val {
+	rows, err := csvRows(args, e.warn)
 	if err != nil {
 		return types.NewErr("csv.decode: %v", err)
 	}
 	return types.NewRefValList(types.DefaultTypeAdapter, rows)
 }
 
-func csvRows(args []ref.Val) ([]ref.Val, error) {
+func csvRows(args []ref.Val, warn func(string)) ([]ref.Val, error) {
 	options, err := csvOptionsOf(args[1:], "delimiter", "header", "skip", "encoding")
 	if err != nil {
 		return nil, err
@@ -43,8 +43,10 @@ func csvRows(args []ref.Val) ([]ref.Val, error) {
 		return nil, err
 	}
 	r := newCSVReader(text, options)
-	if line := r.headerBelowTitle(); line > 0 && options.header {
+	if line, sure := r.headerBelowTitle(); sure && options.header && (options.skip > 0 || !options.hasSkip) {
 		return nil, fmt.Errorf(`the header seems to be on line %d, below a title or comment; set the option {"skip": %d}, or a delimiter`, line, line-1)
+	} else if line > 0 && options.header && !options.hasSkip {
+		warn(fmt.Sprintf(`csv.decode: the first row was read as the header, but may be a title above a header on line %d; set the option {"skip": %d}, or {"skip": 0} if the result is right`, line, line-1))
 	}
 	records, err := r.read(-1)
 	if err != nil {
@@ -184,27 +186,6 @@ func (r csvReader) detectDelimiter() byte {
 		}
 	}
 	return best
-}
-
-// headerBelowTitle returns the line of a table's header if earlier lines would turn that table into one
-// column. Otherwise it returns 0. The values of a real column can contain delimiters too, so it needs a
-// comment sign, or names above numbers.
-func (r csvReader) headerBelowTitle() int {
-	if r.delimiter != '\n' {
-		return 0
-	}
-	comment := strings.HasPrefix(r.rest, "#")
-	for last := r.line + csvSample; r.delimiter == '\n' && r.line < last && r.rest != ""; r.delimiter = r.detectDelimiter() {
-		r.skipLine()
-	}
-	records, _ := r.read(csvSample) // the caller's own read reports an error
-	if r.delimiter == '\n' || len(records) < 2 || len(records[0].fields) != len(records[1].fields) || slices.ContainsFunc(records[0].fields, amount.MatchString) {
-		return 0
-	}
-	if comment || slices.ContainsFunc(records[1].fields, amount.MatchString) {
-		return records[0].line
-	}
-	return 0
 }
 
 // read returns up to limit records, or all of them if limit is negative. It skips empty lines.

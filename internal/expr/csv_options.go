@@ -19,6 +19,7 @@ type csvOptions struct {
 	delimiter      byte // 0 if it is not set
 	header         bool
 	skip           int
+	hasSkip        bool
 	columns        []ref.Val // strings
 	bom            bool
 	escapeFormulas bool
@@ -72,7 +73,7 @@ func (o *csvOptions) set(name string, value ref.Val) error {
 		if !ok || n < 0 {
 			return errors.New("the option skip must be a number of lines")
 		}
-		o.skip = int(min(n, math.MaxInt32))
+		o.skip, o.hasSkip = int(min(n, math.MaxInt32)), true
 	case "columns":
 		columns, ok := elements(value)
 		if !ok || len(columns) == 0 || slices.ContainsFunc(columns, func(name ref.Val) bool { return name.Type() != types.StringType }) {

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/internal/expr"
 )
 
 func jsonOf(value any) string {
@@ -118,5 +120,40 @@ func TestCSVHandlesAHundredThousandRows(t *testing.T) {
 	text := "id,name\r\n" + strings.Repeat("1,Ada\r\n", 100_000)
 	if got := evaluate(t.Context(), "value", "csv.encode(csv.decode(prev))", jsonOf(text)); got != jsonOf(text) {
 		t.Errorf("got %.200s", got)
+	}
+}
+
+func TestAPossibleTitleIsTheHeaderAndGetsAWarning(t *testing.T) {
+	for text, want := range map[string]string{
+		"March sales,,\r\n,,\r\nid,name,amount\r\n1,Ada,12.50": "line 3",
+		"Sales;March;\nid;name;amount\n1;Ada;2":                "line 2",
+		",Sales,\nid,name,amount\n1,Ada,2":                     "line 2",
+		"\t\nid\t2030\n1\t2":                                   "line 2",
+		"a,,\n1,2,3":                                           "line 2",
+		"Staff\nname,city\nAda,Rome":                           "line 2",
+		"address\nMain St,north\nElm St,12":                    "line 2",
+		"#tags\na,b\nc,d":                                      "line 2",
+		"name\nLovelace, Ada\nHopper, Grace":                   "",
+		"price\n1,50\n2,25":                                    "",
+		"a,,\n1,,":                                             "",
+		",a\nx,y":                                              "",
+		"a,b,\n1,2,3":                                          "",
+	} {
+		var warnings []string
+		ctx := expr.WithWarnings(t.Context(), &warnings)
+		confirmed := evaluate(ctx, "value", `csv.decode(prev, {"skip": 0})`, jsonOf(text))
+		if confirmed[0] != '[' || warnings != nil {
+			t.Errorf("%q with skip: got %s, %q", text, confirmed, warnings)
+		}
+		got := evaluate(ctx, "value", "[1, 2].map(i, csv.decode(prev))[0]", jsonOf(text))
+		if got != confirmed || len(warnings) != min(len(want), 1) || !strings.Contains(strings.Join(warnings, ""), want) {
+			t.Errorf("%q: got %s, %q, want %q", text, got, warnings, want)
+		}
+	}
+}
+
+func TestOneColumnCanHaveValuesWithCommas(t *testing.T) {
+	if got := evaluate(t.Context(), "value", "csv.decode(prev)", `"address\nMain St,north\nElm St,12"`); got != `[{"address":"Main St,north"},{"address":"Elm St,12"}]` {
+		t.Errorf("got %s", got)
 	}
 }

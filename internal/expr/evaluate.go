@@ -43,6 +43,9 @@ type evaluation struct {
 // The result of with is an object of the arguments. That of a switch is the index of the first true
 // condition, or the number of conditions if none is true.
 func (e *Engine) Evaluate(ctx context.Context, p *tree.Program, variables map[string]json.RawMessage, run string) ([]byte, *tree.ExpressionError) {
+	e.evaluating.Lock()
+	defer e.evaluating.Unlock()
+	e.warnings, _ = ctx.Value(warningsKey{}).(*[]string)
 	r := &evaluation{Engine: e, ctx: ctx}
 	if err := r.bind(variables, run); err != nil {
 		return nil, &tree.ExpressionError{Field: p.Key, Reason: err.Error()}

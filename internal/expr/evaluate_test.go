@@ -150,3 +150,18 @@ func TestMacroVariablesHideThoseOfTheWorkflow(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
+
+func TestAVariableCanHaveTheNameOfALibrary(t *testing.T) {
+	for text, want := range map[string]string{
+		"prev.map(regex, regex.replace('a', 'b'))":                                        `["bb"]`,
+		"prev.map(regex, regex.replace('a', json.decode('\"b\"'), size(prev)))":           `["ba"]`,
+		"cel.bind(regex, prev[0], regex.replace('a', 'b'))":                               `"bb"`,
+		"prev.map(regex, regex.replace('caa', regex, 'b'))":                               `["cb"]`,
+		"[{'text': 1, 'escape': 2}].map(date, [date].map(html, date.text + html.escape))": `[[3]]`,
+		"regex.replace('a', 'b')":                                                         "no matching overload",
+	} {
+		if got := evaluate(t.Context(), "value", text, `["aa"]`); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}

@@ -18,16 +18,16 @@ import (
 )
 
 // newWorkflowEnv declares the variables and functions of a workflow's expressions.
-func newWorkflowEnv() (*cel.Env, error) {
+func (e *Engine) newWorkflowEnv() (*cel.Env, error) {
 	text := cel.StringType
-	return newEnv(cel.Variable(tree.VarInput, cel.DynType), cel.Variable(tree.VarPrev, cel.DynType), cel.Variable(tree.VarItem, cel.DynType),
+	return e.newEnv(cel.Variable(tree.VarInput, cel.DynType), cel.Variable(tree.VarPrev, cel.DynType), cel.Variable(tree.VarItem, cel.DynType),
 		cel.Variable(varSteps, cel.MapType(text, cel.DynType)), cel.Variable(varRun, cel.MapType(text, cel.DynType)))
 }
 
-func newPageEnv() (*cel.Env, error) { return newEnv(cel.Variable(VarPage, cel.DynType)) }
+func (e *Engine) newPageEnv() (*cel.Env, error) { return e.newEnv(cel.Variable(VarPage, cel.DynType)) }
 
 // newEnv declares some variables, and the functions of all expressions.
-func newEnv(variables ...cel.EnvOption) (*cel.Env, error) {
+func (e *Engine) newEnv(variables ...cel.EnvOption) (*cel.Env, error) {
 	text, one, two := cel.StringType, []*cel.Type{cel.DynType}, []*cel.Type{cel.DynType, cel.DynType}
 	return cel.NewCustomEnv(append(slices.Concat(standardLibrary(), variables),
 		cel.CrossTypeNumericComparisons(true), cel.DefaultUTCTimeZone(true), cel.OptionalTypes(),
@@ -42,8 +42,8 @@ func newEnv(variables ...cel.EnvOption) (*cel.Env, error) {
 		cel.Function("json.decode", cel.Overload("decode_json", []*cel.Type{text}, cel.DynType, cel.UnaryBinding(decodeJSON))),
 		cel.Function("csv.encode", cel.Overload("encode_csv", one, text, cel.FunctionBinding(encodeCSV)),
 			cel.Overload("encode_csv_options", two, text, cel.FunctionBinding(encodeCSV))),
-		cel.Function("csv.decode", cel.Overload("decode_csv", one, cel.ListType(cel.DynType), cel.FunctionBinding(decodeCSV)),
-			cel.Overload("decode_csv_options", two, cel.ListType(cel.DynType), cel.FunctionBinding(decodeCSV))),
+		cel.Function("csv.decode", cel.Overload("decode_csv", one, cel.ListType(cel.DynType), cel.FunctionBinding(e.decodeCSV)),
+			cel.Overload("decode_csv_options", two, cel.ListType(cel.DynType), cel.FunctionBinding(e.decodeCSV))),
 		cel.Function("url.encode", cel.Overload("encode_url", []*cel.Type{text}, text, cel.UnaryBinding(encodeURL)),
 			cel.Overload("encode_url_int", []*cel.Type{cel.IntType}, text, cel.UnaryBinding(encodeURL)),
 			cel.Overload("encode_url_uint", []*cel.Type{cel.UintType}, text, cel.UnaryBinding(encodeURL))),

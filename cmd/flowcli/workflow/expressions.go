@@ -71,6 +71,9 @@ func evaluate(ctx context.Context, env Env, request *messages.EvaluateRequest) e
 		return err
 	}
 	response, err := client.Ask(ctx, net, messagesconnect.WorkflowsClient.Evaluate, request)
+	for _, warning := range response.GetWarnings() {
+		env.Notef("warning: %s", warning)
+	}
 	switch {
 	case err != nil:
 		return err

@@ -107,6 +107,7 @@ export function ExpressionField({ id, field, text: stored, placeholder, change: 
       </div>
       <div id={`${list}-note`}>
         {error ? <Text className="bad">{error}</Text> : result?.error && <Text className="warn">{`With the test data: ${firstLine(result.error)}`}</Text>}
+        {result?.warnings?.map((warning) => <Text key={warning} className="warn">{warning}</Text>)}
         {value && (value.length <= 40 && !error && !result?.error ? <Text className="mono muted">{`= ${value}`}</Text> : <><span className="muted">{result?.value ? "Preview" : "Last valid preview"}, with the test data</span><Text className="mono value">{spaced(value)}</Text></>)}
       </div>
     </div>
