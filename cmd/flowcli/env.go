@@ -9,8 +9,10 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/textfile"
 )
 
 // pairsValue is a repeatable flag of KEY=VALUE pairs. Values can contain commas.
@@ -44,8 +46,9 @@ func (v *endpointValue) Set(s string) error {
 
 var (
 	envEntry = regexp.MustCompile(`^[ \t]*(?:export[ \t]+)?([A-Za-z_]\w*)[ \t]*=` +
-		`(?:[ \t]*'([^']*)'[ \t]*(?:#.*)?|[ \t]*"((?s:[^"\\]|\\.)*)"[ \t]*(?:#.*)?|[ \t]+#.*|[ \t]*([^'"\s].*?)??[ \t]*(?:[ \t]#.*)?)(?:\n|$)`)
-	envComment   = regexp.MustCompile(`^[ \t]*(?:#.*)?(?:\n|$)`)
+		`(?:[ \t]*'([^']*)'[ \t]*(?:#[^\r\n]*)?|[ \t]*"((?s:[^"\\]|\\.)*)"[ \t]*(?:#[^\r\n]*)?|[ \t]+#[^\r\n]*|` +
+		`[ \t]*([^'"\s][^\r\n]*?)??[ \t]*(?:[ \t]#[^\r\n]*)?)(?:[\r\n]|$)`)
+	envComment   = regexp.MustCompile(`^[ \t]*(?:#[^\r\n]*)?(?:[\r\n]|$)`)
 	envReference = regexp.MustCompile(`\$\{\w+\}`)
 	envEscapes   = strings.NewReplacer(`\n`, "\n", `\r`, "\r", `\t`, "\t", `\"`, `"`, `\\`, `\`)
 )
@@ -62,6 +65,9 @@ func parseEnvFile(text string) (map[string]string, error) {
 			if m == nil {
 				return nil, fmt.Errorf("line %d: expected VARIABLE=VALUE, with matching quotes", line)
 			}
+			if value := m[2] + m[3] + m[4]; !utf8.ValidString(value) {
+				return nil, fmt.Errorf("line %d: the value is not valid UTF-8; save the file as UTF-8", line)
+			}
 			unknown := ""
 			found[m[1]] = m[2] + envReference.ReplaceAllStringFunc(envEscapes.Replace(m[3])+m[4], func(reference string) string {
 				value, ok := found[reference[2:len(reference)-1]]
@@ -75,7 +81,7 @@ func parseEnvFile(text string) (map[string]string, error) {
 			}
 			entry = m[0]
 		}
-		line, text = line+strings.Count(entry, "\n"), text[len(entry):]
+		line, text = line+strings.Count(entry, "\n")+strings.Count(entry, "\r"), text[len(entry):]
 	}
 	return found, nil
 }
@@ -90,7 +96,7 @@ func readEnvFile(path string) (map[string]string, error) {
 	if err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, "", "%v", err)
 	}
-	found, err := parseEnvFile(string(text))
+	found, err := parseEnvFile(textfile.Decode(text))
 	if err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, path, "%v", err)
 	}
