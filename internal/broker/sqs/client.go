@@ -141,8 +141,8 @@ func (c *client) Publish(ctx context.Context, queue string, all []broker.Outgoin
 		if fifo {
 			request.MessageGroupId, request.MessageDeduplicationId = aws.String(cmp.Or(string(m.Key), defaultGroup)), &m.ID
 		}
-		if _, err := c.api.SendMessage(ctx, request); err != nil {
-			return i, c.classify(err)
+		if err := c.send(ctx, request, m.ID); err != nil {
+			return i, err
 		}
 	}
 	return len(all), nil
