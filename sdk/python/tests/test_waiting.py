@@ -14,8 +14,9 @@ sys.path.insert(0, str(Path(__file__).parent))
 
 from fake_node import WAIT, WithFakeNode, cut_short, disconnect, node_error, one_request, status  # noqa: E402
 
-from elasticcode import Denied, Gone, Socket, Timeout, Unreachable, flush  # noqa: E402
+from elasticcode import Denied, Gone, Result, Socket, Timeout, Unreachable, flush  # noqa: E402
 from elasticcode._background import _group, _mux, _prefetch, _waits  # noqa: E402
+from elasticcode._results import _handle  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402
 
 f = Socket("f")
@@ -31,6 +32,26 @@ def open_waits():
     loop = mux._started()
     loop.call_soon(lambda: (mux.waits.send(loop), answer.put([len(groups) for groups in mux.waits._open.get(_client.current(), {}).values()])))
     return answer.get(timeout=WAIT)
+
+
+class Outage(WithFakeNode):
+    def test_a_nodes_timeout_is_not_the_callers(self):
+        for parent, timeout in (("", None), ("", WAIT), ("call/1", None)):
+            result = Result(f.enqueue(1).id)
+            self.node.faults["Result"].extend([node_error("DEADLINE")] * 3)
+            with mock.patch.object(_mux, "owner", return_value=parent), mock.patch.object(_handle, "_REPORT_WAIT_AFTER", 0):
+                self.assertEqual((result.get(timeout), len(self.node.faults["Result"])), (1, 0))
+
+    def test_a_long_outage_ends_a_wait(self):
+        result = Result(f.enqueue(1).id)
+        self.node.faults["Result"].extend([node_error("DEADLINE")] * 2)
+        with mock.patch.object(_client, "RETRY_TIMEOUT", 0):
+            self.assertRaises(Timeout, result.get, 0)
+            self.assertRaises(Unreachable, result.get)
+
+    def test_items_continue_after_a_nodes_timeout(self):
+        self.node.faults["Items"].extend([node_error("DEADLINE"), status(200, '{"items": ["7"]}')])
+        self.assertEqual(next(f.enqueue(1).items()), 7)
 
 
 class Waiting(WithFakeNode):

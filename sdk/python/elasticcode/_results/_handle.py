@@ -12,7 +12,7 @@ from .._background import _mux
 from .._background._group import ENDS, Group
 from .._durable import _scope
 from .._transport import _client
-from ..errors import FlowError, Refused, Timeout, remote_error
+from ..errors import FlowError, Refused, Timeout, Unreachable, remote_error
 from . import _notebook
 
 if TYPE_CHECKING:
@@ -75,7 +75,7 @@ class CallHandle:
             if self._is_settled():
                 return
             if self._id:
-                self._store((self._group.network or _client.current()).ask("Tasks/Result", {"id": self._id, "timeout": 1}, 0.001, parent=parent))
+                self._store(self._poll(0.001, float("inf"), parent))
             pause = min(2 * pause, _client.POLL_TIMEOUT)
 
     def _wait_at_most(self, timeout: float | None, moving: _notebook.LiveTree | None) -> Mapping[str, Any]:
@@ -92,13 +92,30 @@ class CallHandle:
             self._wait_in_batch(mux, until)
         while self._id and not self._is_settled():
             wait = min(moving.pause if moving else _client.POLL_TIMEOUT, _client.POLL_TIMEOUT, max(until - time.monotonic(), 0.001))
-            seen = self._ask("Tasks/Result", {"id": self._id, "timeout": max(1, int(wait * 1000))}, wait)
+            seen = self._poll(wait, until)
             self._store(seen)
             if moving:
                 moving.draw()
             if time.monotonic() >= until:
                 break
         return seen
+
+    def _poll(self, wait: float, until: float, parent: str = "") -> Mapping[str, Any]:
+        """Returns the call's state within a wait. A node's own timeout means an outage, and not that the caller's has expired."""
+        forbid_in_durable()
+        network, failing_since = self._group.network or _client.current(), None
+        while True:
+            try:
+                return network.ask("Tasks/Result", {"id": self._id, "timeout": max(1, int(wait * 1000))}, wait, parent=parent)
+            except Timeout as error:
+                if self._local():
+                    raise
+                if (now := time.monotonic()) >= until:
+                    return {"waiting": str(error)}
+                failing_since, wait = failing_since or now, min(wait, 1.0, until - now)
+                if until == float("inf") and now - failing_since >= _client.RETRY_TIMEOUT:
+                    raise Unreachable(f"no node completed the request: {error}") from None
+                network._preferred = (network._preferred + 1) % len(network.addresses)  # this node may be cut off from the others
 
     def _wait_in_batch(self, mux: _mux.Mux, until: float) -> None:
         """Waits through the I/O thread, which fetches the outcomes of the whole batch."""

@@ -32,6 +32,8 @@ _LEGACY_TIMEOUT = 60.0  # seconds until Tasks/Send and Tasks/Wait are tried agai
 # The field that a successful response must have. A proxy's own page must never count as success.
 _REQUIRED = {"Tasks/Run": "id", "Tasks/Submit": "id", "Tasks/SubmitBatch": "first", "Tasks/Send": "results", "Workflows/Rerun": "id", "Tasks/Result": "state"}
 _CREATES_CALLS = frozenset(_REQUIRED) - {"Tasks/Result"}
+# The waits that have no timeout of the user's. The callers of Tasks/Result handle a node's timeout themselves.
+_POLLS = ("Generators/Items", "Workflows/Members", "Actors/Watch")
 
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), check_circular=False).encode
 
@@ -304,7 +306,8 @@ class Request:
 
     def _node_error(self, answer: Mapping[str, Any], retry_after: float) -> float:
         error, creates = refusal(answer), self.method in _CREATES_CALLS
-        if answer["code"] == "unavailable" or creates and answer["code"] in ("deadline_exceeded", "canceled"):
+        polls = self._wait and self.method in _POLLS
+        if answer["code"] == "unavailable" or (creates or polls) and answer["code"] in ("deadline_exceeded", "canceled"):
             self.uncertain = True
             if answer["code"] == "deadline_exceeded" and self._wait:  # the node needs longer, for example for a large result
                 self._set_wait(max(self._wait, POLL_TIMEOUT))
