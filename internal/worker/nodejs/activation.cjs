@@ -17,6 +17,8 @@ const MAX_DEPTH = 2000; // decoding overflows the stack at a smaller depth than 
 function checkPlain(value, path, levels = MAX_DEPTH) {
   if (!levels) throw new BadResult(`state is nested too deeply to be loaded again (limit ${MAX_DEPTH} levels); store a chain of objects as an array`);
   if (Buffer.isBuffer(value) || marked.has(value) || value instanceof File || value instanceof Directory) return;
+  if (value instanceof ArrayBuffer || ArrayBuffer.isView(value))
+    throw new BadResult(`${path} is of type ${value.constructor.name}, which JSON cannot restore; store bytes with Buffer.from(), and other typed arrays with blob()`);
   const prototype = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== Array.prototype && prototype !== null)
     throw new BadResult(`${path} is of type ${value.constructor?.name}, which JSON cannot restore when the actor's state is loaded; use plain objects, arrays, strings and numbers, or start the property's name with _ or # so that it is not stored`);

@@ -8,6 +8,7 @@ const { Refused } = require('elasticcode/lib/errors.cjs');
 const { File, checkRelative, directory: localDirectory, readRange } = require('elasticcode/lib/files.cjs');
 const { BLOB_PATH, storedHandle, unnamedBlobs } = require('elasticcode/lib/tags.cjs');
 const { decode, hasTags } = require('elasticcode/lib/values.cjs');
+const { warnOnce } = require('./conversions.cjs');
 const { readAll } = require('./pipe.cjs');
 
 /**
@@ -40,7 +41,9 @@ function refuseUseAsBuffer(file) {
   const refuse = () => {
     throw new Refused(`a durable function receives large binary data (${file.size} bytes) as a File; read it in a step with \`await value.bytes()\`, or use its size`);
   };
-  Object.defineProperties(file, { toString: { value: refuse }, length: { get: refuse }, byteLength: { get: refuse }, 0: { get: refuse } });
+  // Programs use `value.length ?? value.size` to accept both forms. Only an array's header has its length.
+  const length = () => (file.type === BYTES ? file.size : warnOnce('length', 'a durable function receives a large array as a File, so its length is undefined; read it in a step'));
+  Object.defineProperties(file, { toString: { value: refuse }, length: { get: length }, byteLength: { get: length }, 0: { get: refuse } });
 }
 
 class Inputs {

@@ -12,6 +12,7 @@ const { Workflow } = require('elasticcode/lib/workflow.cjs');
 const pipe = require('./pipe.cjs');
 const { Blobs } = require('./blobs.cjs');
 const { thisCall } = require('./context.cjs');
+const { reportConversions } = require('./conversions.cjs');
 const { Inputs } = require('./inputs.cjs');
 const { Lending } = require('./lending.cjs');
 const { Live } = require('./live.cjs');
@@ -99,6 +100,7 @@ class Runner {
     if (hello.log_marks) markConsole(this.log);
     capture(process.stdout, 1, this.log);
     capture(process.stderr, 2, this.log);
+    reportConversions(this);
     worker.thisCall = () => thisCall(this);
     const lending = new Lending(() => this.log.seq);
     worker.lend = (wait) => lending.during(this.strays.origin.getStore()?.seq, wait);

@@ -159,8 +159,8 @@ export async function long_journal(rounds) {
 /** @durable */
 export async function large_bytes() {
   const data = await step("download", () => Buffer.alloc(50_000, "a"));
-  const uses = [() => data.length, () => `${data}`, () => step("encode", () => data.toString("base64"))];
+  const uses = [() => data[0], () => `${data}`, () => step("encode", () => data.toString("base64"))];
   const outcomes = await Promise.allSettled(uses.map(async (use) => use()));
   const size = await step("read", async () => (await data.bytes()).length);
-  return [[...outcomes.map(({ reason }) => /as a File; read it in a step/.test(reason?.message)), size === data.size], data];
+  return [[...outcomes.map(({ reason }) => /as a File; read it in a step/.test(reason?.message)), [data.size, data.length ?? data.size, data.byteLength].every((each) => each === size)], data];
 }
