@@ -170,6 +170,12 @@ flowcli spawn -n proc1`,
 				return err
 			}
 		}
+		if !*noWait {
+			sockets, _ := s.socketsThere(ctx) // only for warnings
+			for _, o := range sockets {
+				s.warnAboutSchedule(ctx, o)
+			}
+		}
 		return s.print()
 	}
 	return cmd

@@ -131,7 +131,9 @@ func (s *spawning) awaitSockets(ctx context.Context, timeout *durationValue, wai
 		case retired[o.GetSocket().GetFunction()]:
 			s.c.notef("socket %s: its function was removed, but the socket is kept for unfinished durable calls or workflows; delete it later with spawn --prune", o.Name)
 		default:
-			s.sockets = append(s.sockets, o.Name)
+			if s.sockets = append(s.sockets, o.Name); wait {
+				s.warnAboutSchedule(ctx, o)
+			}
 		}
 	}
 	slices.Sort(s.sockets)

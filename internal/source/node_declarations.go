@@ -19,6 +19,15 @@ const strictEdition = 3
 type nodeReport struct {
 	IgnoredTags   []string       `json:"ignored_tags"` // a message for each tag that has no effect
 	ImportedCalls []importedCall `json:"imported_calls"`
+	Unserved      []string       // messages about the methods of actors that get no socket
+}
+
+// notes returns the warnings that apply in every edition.
+func (r nodeReport) notes(file string) (notes []string) {
+	for _, text := range r.Unserved {
+		notes = append(notes, file+", "+text)
+	}
+	return notes
 }
 
 // importedCall is a durable function's direct call of a function from another file.
@@ -48,7 +57,7 @@ func (l nodejs) noteIgnoredTags(ctx context.Context, m module, text []byte, e *m
 		return err
 	}
 	warnings, err := refuseOrWarn(m, report.IgnoredTags)
-	e.Notes = append(e.Notes, warnings...)
+	e.Notes = slices.Concat(e.Notes, warnings, report.notes(m.file))
 	return err
 }
 
@@ -71,7 +80,7 @@ func checkAppDeclarations(table *messages.Project, reports map[string]nodeReport
 		if err != nil {
 			return err
 		}
-		e.Notes = append(e.Notes, warnings...)
+		e.Notes = slices.Concat(e.Notes, warnings, report.notes(m.file))
 	}
 	return nil
 }

@@ -100,3 +100,23 @@ const { send } = require("./mail")
 		t.Error("edition 3 accepts the calls")
 	}
 }
+
+func TestNodeJSMethodWithoutASocketGetsAWarning(t *testing.T) {
+	t.Parallel()
+	const code = `class Local extends Imported {}
+/** @actor */ export class A extends Local { read() {} }
+/** @actor */ export class B extends counted(Local) {}
+/** @actor */ export class C extends EventEmitter { "quoted"() {} }
+Object.assign(C.prototype, more)
+export class NotAnActor extends Imported {}`
+	var e messages.Environment
+	m := module{name: "shop", file: "shop.mjs", table: &messages.Project{Edition: 3}}
+	if err := nodeReader(t).noteIgnoredTags(t.Context(), m, []byte(code), &e); err != nil || len(e.Notes) != 4 {
+		t.Fatalf("error %v, warnings %q", err, e.Notes)
+	}
+	for i, want := range []string{"line 1: A has no socket for the methods that it inherits from Imported", "counted(Local)", `"quoted"`, "line 5: C"} {
+		if !strings.Contains(e.Notes[i], want) {
+			t.Errorf("got %q, want %q", e.Notes[i], want)
+		}
+	}
+}

@@ -47,6 +47,8 @@ type checking struct {
 	serving   *examiner // of the commit that serves; nil until it is needed
 	noServing bool      // that commit cannot run here
 	report    checkReport
+
+	waitingDurable string // the ID of an unfinished durable call, if there is one
 }
 
 // New returns the command that checks working files or a connection.
@@ -108,6 +110,9 @@ func (k *checking) run(ctx context.Context, name string) (err error) {
 	if err := k.load(ctx); err != nil {
 		return err
 	}
+	if err := k.checkSchedules(ctx); err != nil {
+		return err
+	}
 	var classes []string
 	for _, socket := range k.processor.Sockets {
 		class, _ := messages.SplitMethod(socket.Function)
@@ -122,6 +127,11 @@ func (k *checking) run(ctx context.Context, name string) (err error) {
 			if err := k.checkStates(ctx, socket); err != nil {
 				return err
 			}
+		}
+	}
+	for _, socket := range k.processor.Sockets {
+		if err := k.checkParameters(ctx, socket); err != nil {
+			return err
 		}
 	}
 	if err := k.report.print(k.env); err != nil {

@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -23,6 +24,7 @@ const (
 type sample struct {
 	id      string
 	old     bool // it is from before the serving commit
+	isNew   bool // only the working files have it
 	timeout time.Duration
 	fatal   string // the level of a problem that ends the worker; if empty, the sample is skipped instead
 	examine func(context.Context, *examiner) ([]problem, error)
@@ -158,16 +160,21 @@ func (e *examiner) rerun(ctx context.Context, r *messages.Recording) ([]problem,
 	return []problem{{level: levelChange, key: fmt.Sprint(change), text: text}}, nil
 }
 
+// anyMethod returns one of the methods that the code still has, or "".
+func (e *examiner) anyMethod(ctx context.Context, methods []string) (string, error) {
+	for _, name := range methods {
+		if f, err := e.function(ctx, name); err != nil || f != nil && f.Kind.Method() {
+			return name, err
+		}
+	}
+	return "", nil
+}
+
 // state checks an actor's stored state. methods are the deployed methods of its class.
 func (e *examiner) state(ctx context.Context, methods []string, actor *messages.ActorInfo) ([]problem, error) {
-	method := ""
-	for _, name := range methods {
-		if f, err := e.function(ctx, name); err != nil {
-			return nil, err
-		} else if f != nil && f.Kind.Method() {
-			method = name
-			break
-		}
+	method, err := e.anyMethod(ctx, methods)
+	if err != nil {
+		return nil, err
 	}
 	if method == "" {
 		return []problem{removedFromCode(levelError, "class")}, nil
@@ -182,6 +189,13 @@ func (e *examiner) state(ctx context.Context, methods []string, actor *messages.
 		e.defaults[method] = defaults
 	}
 	var problems []problem
+	var initial map[string]json.RawMessage
+	_ = json.Unmarshal([]byte(e.defaults[method]), &initial) // a worker has encoded it
+	for _, m := range actor.Maps {
+		if text := m.Name + " is stored as a map, but is now an attribute"; m.Entries > 0 && initial[m.Name] != nil {
+			problems = append(problems, problem{level: levelError, key: text, text: text})
+		}
+	}
 	breaks := false
 	for _, a := range recording.CompareState(actor.State, e.defaults[method]) {
 		level := levelChange

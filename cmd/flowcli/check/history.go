@@ -21,7 +21,7 @@ const (
 
 // checkCalls checks a socket's waiting calls, and the recent calls of a function that may run.
 func (k *checking) checkCalls(ctx context.Context, socket *messages.RecordedSocket) error {
-	if slices.ContainsFunc(k.processor.Code.Overrides, func(o *messages.Override) bool { return o.Function == socket.Function }) {
+	if k.isOverridden(socket) {
 		k.report.skip("function", "with an override")
 		return nil
 	}
@@ -58,9 +58,16 @@ func (k *checking) checkCalls(ctx context.Context, socket *messages.RecordedSock
 	return nil
 }
 
+func (k *checking) isOverridden(socket *messages.RecordedSocket) bool {
+	return slices.ContainsFunc(k.processor.Code.Overrides, func(o *messages.Override) bool { return o.Function == socket.Function })
+}
+
 func (k *checking) checkCall(ctx context.Context, r *messages.Recording, waiting, replays, results *sampleGroup) error {
 	call, ended := r.Call, recording.HasEnded(r)
 	s := sample{id: call.Id, old: messages.RepositoryCommit(r.Code.Commit) != messages.RepositoryCommit(k.processor.Code.Commit), timeout: sampleTimeout}
+	if !ended && call.Kind.Durable() && len(r.Turns) > 0 {
+		k.waitingDurable = call.Id
+	}
 	if ended && call.Started > 0 && !call.Kind.Durable() {
 		s.timeout += slowerHere * time.Duration(call.Finished-call.Started) * time.Microsecond
 	}
@@ -140,6 +147,7 @@ func (k *checking) checkStates(ctx context.Context, socket *messages.RecordedSoc
 		}
 	}
 	states := k.report.group(strings.TrimSuffix(socket.Name, "."+method), "state")
+	maps := k.report.group(states.subject, "map")
 	list := &messages.ListActorsRequest{Class: k.processor.Name + "." + class, State: true}
 	for left := k.limit; left > 0 && !states.ended; {
 		list.Rows = int32(min(left, checkPageRows))
@@ -151,6 +159,9 @@ func (k *checking) checkStates(ctx context.Context, socket *messages.RecordedSoc
 			s := sample{id: actor.ActorId, old: actor.Updated < k.processor.Since, timeout: sampleTimeout}
 			s.examine = func(ctx context.Context, e *examiner) ([]problem, error) { return e.state(ctx, methods, actor) }
 			if err := k.examine(ctx, states, s); err != nil {
+				return err
+			}
+			if err := k.checkMaps(ctx, maps, list.Class, methods, actor, page.Total); err != nil {
 				return err
 			}
 		}
@@ -179,7 +190,7 @@ func (k *checking) examine(ctx context.Context, g *sampleGroup, s sample) error 
 	}
 	g.total++
 	var before []problem
-	if len(problems) > 0 && !s.old && !g.servingEnded && k.servingCode(ctx) != nil {
+	if len(problems) > 0 && !s.old && !s.isNew && !g.servingEnded && k.servingCode(ctx) != nil {
 		if before, g.servingEnded, err = k.serving.run(ctx, s); ctx.Err() != nil { // another error only leaves the problems as they are
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -28,4 +29,18 @@ func (s *Session) mapReader(ctx context.Context, r *messages.Recording) messages
 		}
 		go func() { respond(s.net.Actor(r.Processor+"."+class, r.Call.MailboxKey).ReadMap(ctx, wanted)) }()
 	}
+}
+
+// MapMisfit returns why entries do not have the types of their map, or "". It also reports whether the
+// class of the method declares that map.
+func (s *Session) MapMisfit(ctx context.Context, method, name string, entries []*messages.MapEntry) (reason string, declared bool, err error) {
+	pairs := make([]string, len(entries))
+	for i, e := range entries {
+		pairs[i] = "[" + e.Key + "," + e.Value + "]"
+	}
+	var found *string
+	if err := s.probe(ctx, &found, "map_misfit", method, name, "["+strings.Join(pairs, ",")+"]"); err != nil || found == nil {
+		return "", false, err
+	}
+	return *found, true, nil
 }

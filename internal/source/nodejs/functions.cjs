@@ -363,6 +363,24 @@ function* membersOf(node, defined, depth = 0) {
   yield* node.body.body;
 }
 
+/** Messages about the methods that get no socket. They never fail a deployment. @type {string[]} */
+const unserved = [];
+
+/** Notes the methods of an actor that this reader cannot see or does not serve. @param {string} actor @param {Node} node @param {Definitions} defined */
+function noteUnserved(actor, node, defined, depth = 0) {
+  const note = (/** @type {number} */ at, /** @type {string} */ what) => unserved.push(`line ${text.slice(0, at).split('\n').length}: ${actor} has no socket for ${what}`);
+  for (const { kind, key, static: isStatic } of node.body.body)
+    if (kind === 'method' && !isStatic && key.type === 'Literal' && isPublic(nameOf(key))) note(key.start, `the method ${key.raw}; write its name without quotes`);
+  const own = node.id?.name.replaceAll('$', '\\$');
+  const added = own ? text.search(new RegExp(`^(Object\\.assign\\(\\s*${own}\\.prototype\\b|${own}\\.prototype\\.[A-Za-z]\\w*\\s*=)`, 'm')) : -1;
+  if (added >= 0) note(added, 'the methods that are assigned to a prototype; define them in the class');
+  const base = depth < 9 && classOf(node.superClass, defined, node);
+  const name = node.superClass && text.slice(node.superClass.start, node.superClass.end).split('\n')[0];
+  if (base) noteUnserved(actor, base.value, defined, depth + 1);
+  else if (name && !/\b(EventEmitter|EventTarget|Object)$/.test(name))
+    note(node.superClass.start, `the methods that it inherits from ${name}, which is not a class in this file; to serve one, override it and call super`);
+}
+
 /** Throws if an actor's class cannot be activated, or shares state between actors. @param {string} actor @param {Node[]} members */
 function checkActor(actor, members) {
   const constructor = members.findLast((member) => member.kind === 'constructor');
@@ -384,6 +402,7 @@ function* methods(actor, { at, value }, defined, comments, tasks) {
   if (shared.some(({ name }) => name === 'name')) throw mistake(at, 'the name of an actor cannot be set, because it comes from the export; to keep its state after a rename, write export { NewName as OldName }');
   const members = [...membersOf(value, defined)];
   checkActor(actor, members);
+  noteUnserved(actor, value, defined);
   for (const member of members) {
     const hidden = member.static || member.computed || member.key?.type !== 'Identifier' || ['private', 'protected'].includes(member.accessibility);
     if (hidden || !isPublic(member.key.name) || !isFunction(member.value)) continue;
@@ -449,7 +468,7 @@ function readModule() {
     const kind = has('durable') ? 'durable' : f.generator ? 'generator' : 'plain';
     found.set(name, { name, kind, doc, source: text.slice(at.start, at.end), settings, parameters: parameters(f, doc), mistyped: mistypedParameter(name, f, doc), ...(has('webhook') && webhookOf(name, at, settings)) });
   }
-  return { functions: [...found.values()].map(withPurity), ignored_tags: comments.flatMap((comment) => [...ignoredTags(comment)]), imported_calls: importedCalls };
+  return { functions: [...found.values()].map(withPurity), ignored_tags: comments.flatMap((comment) => [...ignoredTags(comment)]), imported_calls: importedCalls, unserved };
 }
 
 let answer;

@@ -100,13 +100,18 @@ class StoredMap(Generic[K, V]):
         self._open().delete(key)
 
     def __contains__(self, key: K) -> bool:
-        return self.get(key, _ABSENT) is not _ABSENT
+        entries = self._open()  # in a worker of release 0.3.0, it has neither contains nor keys
+        return entries.contains(key) if hasattr(entries, "contains") else entries.get(key, _ABSENT) is not _ABSENT
+
+    def _keys(self, limit: int | None) -> Iterator[K]:
+        entries = self._open()
+        return entries.keys(limit) if hasattr(entries, "keys") else (key for key, _ in self.range(limit=limit))
 
     def __iter__(self) -> Iterator[K]:
-        return (key for key, _ in self.range())
+        return self._keys(None)
 
     def __bool__(self) -> bool:
-        return any(self.range(limit=1))
+        return bool(list(self._keys(1)))
 
     def __repr__(self) -> str:
         return f"<StoredMap {self._name}>"

@@ -17,7 +17,7 @@ from deployment import ROOT, Deployment
 # isort: split
 import map_actors
 
-from elasticcode import Actor, Gone, NotFound, Refused, RemoteError, Socket, testing, watch
+from elasticcode import Actor, Gone, NotFound, Refused, RemoteError, Socket, StoredMap, actor, testing, watch
 
 KEYS = [-(2**63), -1, 2, 10, 2**63 - 1, "", "10", "a", "a\0", "\uff21", "😀", [], [1], [1, 2], [1, "a"], [2], ["a", 1], ["a!"]]  # in order
 
@@ -151,6 +151,21 @@ class Locally(InPython, unittest.TestCase):
         stack = contextlib.ExitStack()
         self.addCleanup(stack.close)
         stack.enter_context(testing.local(map_actors))
+
+    def test_a_key_that_changes_its_type_gets_a_warning(self):
+        @actor
+        class Index:
+            names: StoredMap[str, int]
+            paths: StoredMap[list[int], int]
+            pairs: StoredMap[tuple[str, int], int]
+
+            def add(self):
+                self.names[7] = self.names[8] = self.paths[[1]] = self.pairs["a", 1] = 0
+                return self.names[7]
+
+        with testing.local([Index]), self.assertLogs("elasticcode") as logs:
+            self.assertEqual(Actor(Index, 1).add(), 0)
+        self.assertRegex("\n".join(logs.output), r"^.*Index.names has the type int, but is read back as str.*\n.*Index.paths has the type list.*$")
 
     def test_a_watch_lets_time_pass_but_does_not_hang(self):
         notifications = watch(self.shelf)

@@ -4,7 +4,9 @@ FLOW_VALUES is the number of values that edition 3 gets in testing.local, here a
 """
 
 import importlib
+import json
 import os
+import shutil
 import sys
 import tempfile
 import unittest
@@ -16,13 +18,14 @@ from unittest import mock
 
 from deployment import Deployment
 
-from elasticcode import Actor, FlowError, Socket, pipeline, testing
+from elasticcode import Actor, FlowError, Socket, pipeline, testing, watch
+from elasticcode._transport import _client
 
 HERE = Path(__file__).resolve().parent
 PER_KIND = 4  # values of each generated annotation
 HEAD = """
 from typing import Iterator
-from elasticcode import Event, Socket, actor, durable, event, step
+from elasticcode import Event, Socket, StoredMap, actor, durable, event, step
 from {samples} import *
 _KINDS = sum(kinds({edition}, {seeds}), [])[::{stride}]
 def _value(n, seed): return _KINDS[n].make(Draw(seed))
@@ -47,12 +50,21 @@ async def durable_{n}(position, seed, *given: {hint}):
 @actor
 class Box_{n}:
     value: {hint}
+    entries: StoredMap[int, {hint}]
+    keys: StoredMap[{hint}, int]
+    def entry(self, seed=None):
+        if seed is None: return shown(self.entries[0])
+        self.entries[0] = _value({n}, seed)
+    def key(self, seed=None):
+        if seed is None: return shown(next(iter(self.keys)))
+        self.keys[_value({n}, seed)] = 0
     def use(self, seed=None):
         if seed is None: return shown(self.value)
         self.value = _value({n}, seed)
 """
-WITH_ALL_FIELDS = ("result", "child's result", "workflow step", "item", "reply", "state")  # all fields of a model count as set
-REFUSAL = r"(?s)(argument \w+|an argument|result|item|answer|reply|Box_\d+\.value)\b.*: .+; \w+"
+WITH_ALL_FIELDS = ("result", "child's result", "workflow step", "item", "reply", "state", "entry", "key")  # all fields of a model count as set
+REFUSAL = r"(?s)(argument \w+|an argument|result|item|answer|reply|Box_\d+\.(value|entries))\b.*: .+; \w+"
+REFUSALS = {"undeclared step": r"(?s)step a: result.*returns=", "key": "a key of |stored key Box"}  # of the positions that accept only some types
 
 
 def positions(module: ModuleType, n: int, seed: int, value: Any, edition: int) -> dict[str, Callable[[], str]]:
@@ -74,6 +86,7 @@ def positions(module: ModuleType, n: int, seed: int, value: Any, edition: int) -
         "state": lambda: box.use(seed) or box.use(),
         "durable argument": lambda: durable("durable argument", seed, value),
         "answer": answer,
+        **({"entry": lambda: box.entry(seed) or box.entry(), "key": lambda: box.key(seed) or box.key()} if edition >= 3 else {}),
         "reply": lambda: module.shown(durable.enqueue("reply", seed).ask(getattr(module, f"asked_{n}"), seed).get()),
         **{position: lambda position=position: durable(position, seed) for position in inside},
     }
@@ -109,10 +122,13 @@ class Comparison:
                     try:
                         arrived = send()
                     except FlowError as error:
-                        self.assertTrue(draw.risky or position == "undeclared step", f"{position}: {value!r} was refused: {error}")
-                        self.assertRegex(str(error), r"(?s)step a: result.*returns=" if position == "undeclared step" else REFUSAL, position)
+                        self.assertTrue(draw.risky or position in REFUSALS, f"{position}: {value!r} was refused: {error}")
+                        self.assertRegex(str(error), REFUSALS.get(position, REFUSAL), position)
                         outcomes["refused"] += 1
                     else:
+                        if position == "key" and type(value) is list:  # test_stored_maps.py checks the warning
+                            self.assertEqual(arrived, module.shown(tuple(value)))
+                            continue
                         self.assertEqual(arrived, (module.shown if position in WITH_ALL_FIELDS else module._shown)(value), position)
                         outcomes["unchanged"] += 1
         return outcomes
@@ -147,3 +163,44 @@ class OnANode(Comparison, Deployment):
 
     def test_edition_3(self) -> None:
         self.check(3, 3)
+
+
+@unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
+class InNodeJS(Deployment):
+    def arrival(self, position: str, seed: int) -> tuple[str, str]:
+        """Sends a value. Returns the sender's log, and what another function makes of the stored JSON."""
+        ask, box = _client.current().ask, Actor("generated_values.Box", f"{position}{seed}")
+        actor = {"class": "generated_values.Box", "actorId": f"{position}{seed}"}
+        call = (Socket(f"generated_values.{position}") if position in ("give", "pass") else getattr(box, position)).enqueue(seed)
+        value = call.get()
+        if position == "state":
+            value = json.loads(ask("Actors/Get", actor)["state"])["value"]
+        elif position == "notification":
+            value = next(watch(box, offset=0))
+        elif position in ("entry", "key"):
+            value = json.loads(ask("Actors/ReadMap", {**actor, "range": {"map": "entries"}})["entries"][0]["key" if position == "key" else "value"])
+        return call.logs(), value if position == "pass" else Socket("generated_values.take")(value)
+
+    def test_a_value_arrives_equal_or_its_sender_is_told(self) -> None:
+        table = '{"elasticcode": {"edition": 3, "module": "generated_values"}}'
+        self.commit({"generated_values.mjs": (HERE / "generated_values.mjs").read_text("utf-8"), "package.json": table})
+        self.flowcli("spawn", "-g", ".", "--workers=1")
+        warned, outcomes = set(), Counter()
+        for seed in range(int(os.environ.get("FLOW_VALUES", 540)) // 10):
+            expected, problem = Socket("generated_values.expected")(seed)
+            for position in ("give", "pass", "state", "entry", "key", "notification"):
+                with self.subTest(position, value=expected):
+                    try:
+                        log, arrived = self.arrival(position, seed)
+                    except FlowError as error:
+                        self.assertRegex(str(error), "a key of" if position == "key" else f"is {problem}")
+                        outcomes["refused"] += 1
+                        continue
+                    if problem is None:
+                        self.assertEqual((arrived, log), (expected, ""))
+                    else:  # a worker logs each problem once
+                        self.assertEqual(f"is {problem}" in log, (position, problem) not in warned, log)
+                        warned.add((position, problem))
+                    outcomes["warned" if problem else "unchanged"] += 1
+        print(f"Node.js: {dict(outcomes)}")
+        self.assertRaisesRegex(FlowError, "Buffer.from", Actor("generated_values.Box", 0).bytes)

@@ -37,9 +37,25 @@ def describe_types(manifest: dict[str, list], entry: dict[str, Any], function: C
     from .bundled._values._declarations import declaration  # slow to import
     from .bundled._values._schema import schema_of
 
-    types = declaration(function, actor is not None)
-    entry["input_schema"] = json.dumps(schema_of(declaration(function, actor is not None, 3)), separators=(",", ":"))  # edition 2 drops metadata
-    manifest["warnings"] += [warning for warning in unsupported(entry["name"], types, actor) if warning not in manifest["warnings"]]
+    try:
+        types = declaration(function, actor is not None)
+        entry["input_schema"] = json.dumps(schema_of(declaration(function, actor is not None, 3)), separators=(",", ":"))  # edition 2 drops metadata
+        warnings = unsupported(entry["name"], types, actor) + uncallable(entry["name"], types, actor)
+    except Exception as error:  # one annotation must not stop the other functions
+        warnings = ["%s: its annotations cannot be read, so its calls may fail: %s: %s" % (entry["name"], type(error).__name__, error)]
+    manifest["warnings"] += [warning for warning in warnings if warning not in manifest["warnings"]]
+
+
+def uncallable(name: str, types: Any, actor: type | None) -> list[str]:
+    """Returns a warning for each supported annotation that no argument, or no key of a map, can have."""
+    from .bundled._durable._writes import declared_maps
+    from .bundled._values._unusable import unusable, unusable_key
+
+    found = ["%s: argument %s: %s" % (name, each.name, problem) for each in types.parameters() for problem in unusable(each.type)]
+    for each in declared_maps(actor).values() if actor is not None else ():
+        if part := unusable_key(each.key):
+            found.append("%s: %s cannot be in the key of a StoredMap; declare str or int, and convert the key" % (each.place, part))
+    return found
 
 
 def unsupported(name: str, types: Any, actor: type | None) -> list[str]:

@@ -17,6 +17,7 @@ from .bundled._values._codec import revive
 from .bundled._values._declarations import state_of
 from .bundled._values._files import Source
 from .bundled._values._tags import PREFIX, STORED
+from .bundled._values._types import Misfit, Reading
 from .bundled._values._unknown_fields import UnknownFields
 from .functions import Function
 
@@ -90,6 +91,19 @@ class Probes:
             state_of(actor).read(state, False)
         except Rejected as error:
             return str(error)
+        return ""
+
+    def map_misfit(self, method: str, name: str, entries: str) -> str | None:
+        """Returns why a map's entries do not have their declared types, or "". Returns None if the class lacks the map."""
+        declared = declared_maps(self.code.find(method, in_context=True).actor).get(name)
+        if declared is None:
+            return None
+        for key, value in references(json.loads(entries)):
+            for what, expected, stored in (("key", declared.key, key), ("value", declared.value, value)):
+                try:
+                    expected.read(stored, Reading(loads=True))
+                except Misfit as misfit:
+                    return misfit.explain(f"stored {what} {declared.place}[{key!r:.60}]", "declare a type that accepts it")
         return ""
 
     def unknown_fields(self, method: str, text: str) -> list[str]:

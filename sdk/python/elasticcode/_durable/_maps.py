@@ -14,6 +14,7 @@ from typing import Any, Callable, NamedTuple
 from .. import _worker
 from .._values._annotations import Scope
 from .._values._declarations import check_declared
+from .._values._differences import difference
 from .._values._rejection import Rejected
 from .._values._tags import PREFIX
 from .._values._types import ANY, Misfit, Reading, Type
@@ -23,6 +24,7 @@ from ._depth import check_depth
 from ._detached import MAX_WATCHED, Detached
 from ._entries import MAX_PAGE, MAX_VALUE, Order, check_totals, encode, key_of, key_size, order_of
 from ._parts import Parts
+from ._warnings import warn
 
 if typing.TYPE_CHECKING:
     Read = Callable[[dict[str, Any]], str]  # takes the members of a read frame, and returns the JSON of the page
@@ -33,6 +35,10 @@ _SWEEP_BYTES = 1 << 20  # of fetched entries, after which the unused ones are dr
 _ENTRY_BYTES = 100  # counted for each entry besides its JSON
 _BATCH = 64  # values whose references are counted together
 _READING = Reading(loads=True)
+
+
+class _Unreadable(Rejected):
+    """A stored key or value does not fit its declared type."""
 
 
 class Declared(NamedTuple):
@@ -103,10 +109,44 @@ class OpenMap:
     def put(self, key: Any, value: Any) -> None:
         order = order_of(key)
         check_declared(self._declared.key, key, f"a key of {self._declared.place}")
+        if type(key) not in self._declared.key.exact:
+            self._warn_if_changed(key, order)
         self._write(order, value)
 
+    def _warn_if_changed(self, key: Any, order: Order) -> None:
+        """It does not refuse the key, because lookups still find its entry."""
+        try:
+            found = difference(key, self._key(order), fills=False)
+            problem = found and f"has the type {type(found.sent).__name__}, but is read back as {type(found.got).__name__}"
+        except _Unreadable:
+            problem = "cannot be read back as its declared type"
+        if problem:
+            warn(f"a key of {self._declared.place} {problem}; convert the key before you use it")
+
+    def contains(self, key: Any) -> bool:
+        """Also finds an entry whose value does not fit its type, so that it can be deleted."""
+        try:
+            return self.get(key, _ABSENT) is not _ABSENT
+        except _Unreadable:
+            return True
+
+    def keys(self, limit: int | None) -> Iterator[Any]:
+        """Like contains, it accepts any value. It loads the others, because most loops read them next."""
+
+        def current(entry: tuple[Order, Any]) -> list[Any]:
+            try:
+                return [key for key, _ in self._current(iter([entry]))]
+            except _Unreadable:
+                return [self._key(entry[0])]
+
+        return itertools.islice(itertools.chain.from_iterable(map(current, self._merged(None, None, False, limit))), limit)
+
+    def _key(self, order: Order) -> Any:
+        key = self._typed(self._declared.key, key_of(order), order, "key")
+        return tuple(key) if type(key) is list else key
+
     def delete(self, key: Any) -> None:
-        if self.get(key, _ABSENT) is _ABSENT:
+        if not self.contains(key):
             raise KeyError(key)
         self._write(order_of(key), _ABSENT)
 
@@ -117,12 +157,15 @@ class OpenMap:
         check_totals(len(self._written))
 
     def range(self, start: Any, stop: Any, reverse: bool, limit: int | None) -> Iterator[tuple[Any, Any]]:
+        return itertools.islice(self._current(self._merged(start, stop, reverse, limit)), limit)
+
+    def _merged(self, start: Any, stop: Any, reverse: bool, limit: int | None) -> Iterator[tuple[Order, Any]]:
         low, high = (None if bound is None else order_of(bound) for bound in (start, stop))
         own = sorted((order for order in self._written if (low is None or order >= low) and (high is None or order < high)), reverse=reverse)
         query = {name: key_of(order) for name, order in (("start", low), ("stop", high)) if order is not None}
         stored = self._stored({**query, "reverse": reverse, "limit": min((limit or _FIRST_PAGE) + len(own), MAX_PAGE)}, set(own))
         added = [(order, None) for order in own if self._values[order] is not _ABSENT]
-        return itertools.islice(self._current(heapq.merge(added, stored, key=lambda entry: entry[0], reverse=reverse)), limit)
+        return iter(heapq.merge(added, stored, key=lambda entry: entry[0], reverse=reverse))
 
     def _stored(self, query: dict[str, Any], skipped: set[Order]) -> Iterator[tuple[Order, Any]]:
         while True:
@@ -137,8 +180,7 @@ class OpenMap:
             with self._lock:
                 value = self._values[order] if order in self._values else self._load(order, stored)
             if value is not _ABSENT:
-                key = self._typed(self._declared.key, key_of(order), order, "key")
-                yield tuple(key) if type(key) is list else key, value
+                yield self._key(order), value
 
     def _page(self, query: dict[str, Any]) -> tuple[list[tuple[Order, Any]], bool]:
         self._sweep()
@@ -204,7 +246,9 @@ class OpenMap:
         try:
             return declared.read(stored, _READING)
         except Misfit as misfit:
-            raise Rejected(misfit.explain(f"stored {what} {self._place(order)}", "deploy an annotation that accepts it") + " (the entry is kept)", "bad_value") from None
+            raise _Unreadable(
+                misfit.explain(f"stored {what} {self._place(order)}", "deploy an annotation that accepts it, or delete it") + " (the entry is kept)", "bad_value"
+            ) from None
 
     def _place(self, order: Order) -> str:
         return f"{self._declared.place}[{key_of(order)!r:.60}]"

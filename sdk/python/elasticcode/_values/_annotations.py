@@ -137,6 +137,8 @@ class Scope:
         if cls in REGISTERED:
             as_type, encode, decode = REGISTERED[cls]
             return self._alias(cls, cls.__name__, lambda: Registered(cls, self.of(cls).compile(as_type), encode, decode), self._records)
+        if cls is getattr(sys.modules.get("pydantic.main"), "BaseModel", None) and hasattr(cls, "model_validate"):
+            return Unsupported("BaseModel", "BaseModel itself has no fields", "declare your model's class, a union of them, or dict")
         if cls is float and self._edition >= 3:
             return _EXACT_FLOAT
         if kind := data_kind(cls):

@@ -21,6 +21,7 @@ from elasticcode import Socket, testing  # noqa: E402
 from elasticcode._values._declarations import Declaration  # noqa: E402
 from elasticcode._values._rejection import Rejected  # noqa: E402
 from elasticcode._values._schema import schema_of  # noqa: E402
+from elasticcode._values._unusable import unusable  # noqa: E402
 
 
 def declared(hint: Any, edition: int = 3) -> Declaration:
@@ -123,3 +124,14 @@ class Fields(unittest.TestCase):
         order = {"id": "00000000-0000-0000-0000-000000000001", "notes": [], "price": "1", "payment": {"kind": "card", "bank": "a"}, "gift": True}
         state = state_after(module_of(self, 2, ORDERS).Customer, "change", {"order": order, "migrated": {"title": "old"}})
         self.assertEqual(state, {"order": order, "migrated": {"name": "new"}})
+
+
+class Unusable(unittest.TestCase):
+    def test_a_value_for_base_model_is_refused_with_a_remedy(self) -> None:
+        types = declared(list[pydantic.BaseModel])
+        self.assertEqual(schema_of(types)["x-returns"], {"type": "array", "items": {}})
+        self.assertRaisesRegex(Rejected, "BaseModel itself has no fields; declare", types.read_arguments, [[{}]], {})
+
+    def test_a_model_with_an_undefined_name_is_reported(self) -> None:
+        incomplete = pydantic.create_model("Incomplete", part=("Missing", ...))
+        self.assertEqual([len(list(unusable(declared(hint).result))) for hint in (incomplete, Search, Line)], [1, 0, 0])
