@@ -23,7 +23,7 @@ func (c *cli) resolveCall(cmd *cobra.Command, given string) (string, error) {
 	if wrong == nil {
 		return given, nil
 	}
-	net, err := c.connectToLook()
+	net, err := c.connectFor(cmd)
 	if err != nil {
 		if given == theLast || callinfo.IsShortID(given) {
 			return "", err

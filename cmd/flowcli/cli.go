@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/client/credentials"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
@@ -62,6 +64,14 @@ func (c *cli) connectToLook() (*client.Client, error) {
 		c.patience = command.ReadTimeout
 	}
 	return c.connect()
+}
+
+// connectFor is connectToLook, unless the command waits for a call. Such a wait must outlast a failover.
+func (c *cli) connectFor(cmd *cobra.Command) (*client.Client, error) {
+	if follow, _ := cmd.Flags().GetBool("follow"); follow || cmd.Name() == "result" || cmd.Name() == "rerun" {
+		return c.connect()
+	}
+	return c.connectToLook()
 }
 
 // owner is who this run says to be: on an open network they own what it makes, and on a closed one whoever it is known to be.

@@ -51,7 +51,7 @@ flowcli task logs -s pyfi.processors.sample.do_this --state failed`,
 	follow := cmd.Flags().Bool("follow", false, "stream output until the call completes")
 	argv.Short(cmd.Flags(), "follow", "f")
 	c.takesCalls(cmd, func(cmd *cobra.Command, id string) error {
-		net, err := c.connectToLook()
+		net, err := c.connectFor(cmd)
 		if err != nil {
 			return err
 		}
