@@ -38,7 +38,7 @@ const (
 // In returns the distinct findings in a value whose JSON is text. It decodes only the parts that have
 // their own JSON methods, and skips the types that cannot change.
 func In(v any, text []byte) []Finding {
-	var s search
+	s := search{text: text}
 	if v != nil {
 		s.visit(reflect.ValueOf(v), "", 0)
 	}
@@ -55,6 +55,7 @@ func replacesBytes(text []byte) bool {
 }
 
 type search struct {
+	text  []byte // the JSON of the whole value
 	found []Finding
 	seen  []site
 }
@@ -91,7 +92,7 @@ func (s *search) visit(v reflect.Value, place string, depth int) {
 			s.add(Changed, place, t, " has a zone offset with seconds, which are dropped; convert it to UTC")
 		}
 	case p.custom && v.CanInterface():
-		if s.readBack(v, place); !p.marshals {
+		if s.readBack(v, place, depth); !p.marshals {
 			s.visitParts(v, p, place, depth)
 		}
 	case !p.marshals:
@@ -119,6 +120,9 @@ func (s *search) visitParts(v reflect.Value, p *plan, place string, depth int) {
 		}
 	case reflect.Struct:
 		for _, f := range p.fields {
+			if f.exact {
+				continue
+			}
 			switch part, err := v.FieldByIndexErr(f.index); {
 			case err != nil: // an embedded pointer is nil
 			case f.problem == "" && !f.omitted(part):
@@ -131,7 +135,7 @@ func (s *search) visitParts(v reflect.Value, p *plan, place string, depth int) {
 }
 
 // readBack decodes the JSON of a value that has its own JSON methods, and compares the result.
-func (s *search) readBack(v reflect.Value, place string) {
+func (s *search) readBack(v reflect.Value, place string, depth int) {
 	const unreadable = " cannot be decoded from its own JSON; give its type matching methods to marshal and unmarshal"
 	t := v.Type()
 	defer func() {
@@ -139,7 +143,10 @@ func (s *search) readBack(v reflect.Value, place string) {
 			s.add(Unreadable, place, t, unreadable)
 		}
 	}()
-	text := jsonOf(v)
+	text := s.text
+	if depth > 0 || !v.CanAddr() {
+		text = jsonOf(v)
+	}
 	if !v.CanAddr() {
 		copied := reflect.New(t).Elem()
 		if copied.Set(v); !bytes.Equal(text, jsonOf(copied)) {

@@ -39,6 +39,7 @@ type field struct {
 	place, name         string // TYPE.FIELD, and the name in JSON
 	tagged              bool
 	omitEmpty, omitZero bool
+	exact               bool // as in plan
 	kind                Kind
 	problem             string // applies unless the field is empty
 }
@@ -50,6 +51,9 @@ func planOf(t reflect.Type) *plan {
 	var s search
 	s.visitType(t, "", map[reflect.Type]bool{})
 	p := &plan{exact: isExact(t, map[reflect.Type]bool{}), marshals: marshals(t), custom: isCustom(t), fields: fieldsOf(t), declared: s.found}
+	for i, f := range p.fields {
+		p.fields[i].exact = f.problem == "" && isExact(f.t, map[reflect.Type]bool{})
+	}
 	plans.Store(t, p)
 	return p
 }

@@ -114,9 +114,9 @@ class OpenMap:
         self._write(order, value)
 
     def _warn_if_changed(self, key: Any, order: Order) -> None:
-        """It does not refuse the key, because lookups still find its entry."""
+        """A changed key is not an error, because lookups still find its entry."""
         try:
-            found = difference(key, self._key(order), fills=False)
+            found = key != (loaded := self._key(order)) and difference(key, loaded, fills=False)
             problem = found and f"has the type {type(found.sent).__name__}, but is read back as {type(found.got).__name__}"
         except _Unreadable:
             problem = "cannot be read back as its declared type"
