@@ -4,7 +4,7 @@
 const { conversions } = require('elasticcode/lib/values.cjs');
 
 const MAX_WARNINGS = 1000;
-const UNCHECKED = ['a key', 'the workflow', 'the progress data'];
+const UNCHECKED = ['', 'a key', 'the workflow', 'the progress data']; // a value without a name is only being compared
 
 /** @type {Set<string>} */
 const warned = new Set();
