@@ -126,7 +126,7 @@ class Comparison:
                         self.assertRegex(str(error), REFUSALS.get(position, REFUSAL), position)
                         outcomes["refused"] += 1
                     else:
-                        if position == "key" and type(value) is list:  # test_stored_maps.py checks the warning
+                        if position == "key" and isinstance(value, list):  # test_stored_maps.py checks the warning
                             self.assertEqual(arrived, module.shown(tuple(value)))
                             continue
                         self.assertEqual(arrived, (module.shown if position in WITH_ALL_FIELDS else module._shown)(value), position)
