@@ -135,7 +135,7 @@ func (d *healthDrill) faults() map[string]func() time.Duration {
 		"blob of a segment": func() time.Duration {
 			added := d.addBlob()
 			d.work(2)
-			d.remove(keys(fmt.Sprintf("/blobs/%x", added))[0])
+			d.remove(fmt.Sprintf("/blobs/%x", added))
 			return promisedBlobDelay
 		},
 		"rotated key": func() time.Duration { d.changeKey(); return 0 },
