@@ -26,6 +26,7 @@ const (
 	KindCredential peer.Kind = 23 // WorkerCredentialRequest
 	KindRepository peer.Kind = 29 // ReadRepositoryRequest
 	KindAllowBlobs peer.Kind = 30 // AllowBlobsRequest; the response is in the form of PackBlobs
+	KindCode       peer.Kind = 31 // CodeRequest
 )
 
 // The streams that worker nodes open.

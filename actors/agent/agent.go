@@ -169,6 +169,9 @@ type agent struct {
 	nextBeat func()    // disarms it
 	retired  time.Time // when what is not in use was last looked through
 
+	unrecorded  bool                // environments may have been prepared below LevelStoredCode
+	pinWarnings map[string][]string // by processor
+
 	beats  int
 	parked map[int]usage // by process, at the last look
 }
@@ -201,6 +204,12 @@ func (a *agent) Receive(c actor.Context) {
 	case *rebuild:
 		a.builds.again(m)
 		a.reconcile(c)
+	case *pinsPrepared:
+		a.pinWarnings = m.warnings()
+		a.report(c)
+	case *packagesCompared:
+		m.environment.environment.Warnings = m.warnings
+		a.report(c)
 	case *progressed:
 		a.report(c)
 	case *orphan:
@@ -372,6 +381,7 @@ func (a *agent) prepare(now *Assignments) map[string]*job {
 			jobs[spares(o.Id)] = j
 		}
 	}
+	a.unrecorded = a.unrecorded || len(wanted) > 0 && !a.storesCode()
 	a.builds.keep(wanted)
 	a.builds.start()
 	return jobs

@@ -195,7 +195,7 @@ func (b *builder) build(e *environment) {
 	}
 	tried := e.tried || e.processor.HasManifest() // only a worker can list an app's tasks
 	b.system.Go(func() {
-		result, err := b.environments.Prepare(ctx, e.processor, progress)
+		result, err := b.environments.Prepare(withProcessor(ctx, e.key.processor), e.processor, progress)
 		result.Processor, result.Resources = e.key.processor, resourceRequest(e.key, e.processor)
 		var worker *prestarted
 		keep := false

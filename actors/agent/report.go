@@ -113,7 +113,7 @@ func (a *agent) note(c actor.Context, m *slotStatus) {
 
 // describe says how the deployments of this node are, and which workers it has.
 func (a *agent) describe(now *Assignments) *messages.Report {
-	m := &messages.Report{Node: string(a.system.Node), Boot: a.config.Boot}
+	m := &messages.Report{Node: string(a.system.Node), Boot: a.config.Boot, BuildProblems: a.buildProblems(now)}
 	served := map[string]*Assignment{} // by the deployment that slots are named for
 	for i := range now.Assignments {
 		d := &now.Assignments[i]

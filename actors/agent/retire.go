@@ -18,7 +18,7 @@ const retireEvery = time.Hour
 // retire lets code go that is not in use. It is once it is known what the
 // network asks of this node.
 func (a *agent) retire() {
-	if a.latest.Load() == nil || a.stopping || time.Since(a.retired) < retireEvery {
+	if a.latest.Load() == nil || a.stopping || !a.recordPackages() && time.Since(a.retired) < retireEvery {
 		return
 	}
 	a.retired = time.Now()
@@ -27,8 +27,11 @@ func (a *agent) retire() {
 	for key, e := range a.builds.known {
 		processors[key.processor] = e.processor
 	}
+	self := a.builds.agent
 	a.system.Go(func() {
-		inUse = append(inUse, a.preparePins(ctx, processors)...)
+		pins := a.preparePins(ctx, processors)
+		a.system.Tell(self, &pinsPrepared{pins})
+		inUse = append(inUse, pins...)
 		if err := environments.Retire(ctx, inUse); err != nil && ctx.Err() == nil {
 			log.Warn("cannot remove unused code", "error", err)
 		}
@@ -74,7 +77,8 @@ func (a *Agent) preparePins(ctx context.Context, processors map[string]*messages
 			}
 			p := proto.CloneOf(processors[id])
 			pin.Code.PutInto(p)
-			if e, err := a.code.Prepare(ctx, p, func(string) {}); err == nil {
+			if e, err := a.code.Prepare(withProcessor(ctx, id), p, func(string) {}); err == nil {
+				e.Processor = id
 				all = append(all, e)
 			} else if ctx.Err() == nil {
 				a.system.Log.Warn("cannot prepare pinned code", "processor", id, "commit", p.ResolvedCommit, "calls", pin.Calls, "error", err)

@@ -52,15 +52,15 @@ func (s *slot) prepareOlder(self *actor.PID, l *lease) (ready bool) {
 	session := s.ctx
 	s.pool.Do(func() {
 		m := &olderReady{lease: l, code: code}
-		code.environment, m.err = s.code.Prepare(session, p, func(string) {})
+		code.environment, m.err = s.code.Prepare(withProcessor(session, code.key.processor), p, func(string) {})
 		code.environment.Processor, code.environment.Resources = code.key.processor, resourceRequest(code.key, p)
 		s.system.Tell(self, m)
 	})
 	return false
 }
 
-// olderReady runs the call, or fails its attempt. The socket's retry policy then applies. A durable
-// call stalls instead.
+// olderReady runs the call, or returns it for another node. If no node can prepare the commit, the
+// attempt fails and the socket's retry policy applies. A durable call stalls instead.
 func (s *slot) olderReady(c actor.Context, m *olderReady) {
 	l := m.lease
 	if !s.holds(l) {
@@ -73,7 +73,7 @@ func (s *slot) olderReady(c actor.Context, m *olderReady) {
 		return
 	}
 	cause := "commit " + l.start.Commit + ", cannot be prepared on node " + s.name() + ": " + m.err.Error()
-	why := &messages.Failure{Type: "code_gone", Message: "the code that the workflow started with, " + cause + "; rerun the workflow to continue with the current code"}
+	why := &messages.Failure{Type: failureCodeGone, Message: "the code that the workflow started with, " + cause + "; rerun the workflow to continue with the current code"}
 	if l.start.Canary {
 		why.Message = "the canary's code, " + cause
 	}

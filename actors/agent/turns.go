@@ -21,6 +21,7 @@ type Partitions interface {
 // Types of the failures with which a slot stalls a durable call.
 const (
 	failureMissingCode = "missing_code"
+	failureCodeGone    = "code_gone"
 	failureTooLarge    = "too_large"
 )
 
@@ -168,5 +169,6 @@ func (s *slot) refuse(c actor.Context, l *lease, outcome messages.Outcome, why *
 	if l.start.Turn != nil && (l.start.Turn.Step == nil || cannotReplay) {
 		outcome = messages.Outcome_STALLED
 	}
-	s.complete(c.Self(), l.attempt, &messages.Complete{Outcome: outcome, Failure: why})
+	unprepared := why.Type == failureMissingCode || why.Type == failureCodeGone
+	s.complete(c.Self(), l.attempt, &messages.Complete{Outcome: outcome, Failure: why, Unprepared: unprepared})
 }

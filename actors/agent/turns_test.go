@@ -152,7 +152,7 @@ func TestTurnThatCannotRunStalls(t *testing.T) {
 				}
 				w.partition.run("replay", 1)
 				w.until("the turn ends", time.Second, func() bool { return len(commands[*messages.Complete](w.partition)) > 0 })
-				if c := commands[*messages.Complete](w.partition)[0]; c.Outcome != messages.Outcome_STALLED || c.Failure.GetType() != test.want {
+				if c := commands[*messages.Complete](w.partition)[0]; c.Outcome != messages.Outcome_STALLED || c.Failure.GetType() != test.want || c.Unprepared != test.pinned {
 					t.Errorf("the turn ended with %v", c)
 				}
 			})

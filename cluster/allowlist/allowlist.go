@@ -55,6 +55,8 @@ type Server interface {
 	Unseal(ctx context.Context, purpose string, sealed []byte) ([]byte, error)
 	// RepositorySecret returns the name of the secret with which a repository is read, or "".
 	RepositorySecret(list []*messages.Repository, repository string) string
+	// StoredCode reads a commit's pack or package record, or adds a record.
+	StoredCode(ctx context.Context, q *messages.CodeRequest) (*messages.StoredCode, error)
 	// Awaits reports whether a local actor waits for a response from a node.
 	Awaits(actor string, from messages.NodeID) bool
 	// Deliver passes an encoded ActorEnvelope to a local actor.
@@ -108,6 +110,7 @@ func (l *List) Rules() peer.WorkerRules {
 			cluster.KindLeave:      handler(l, l.leave),
 			cluster.KindCredential: handler(l, l.credential),
 			cluster.KindRepository: handler(l, l.repository),
+			cluster.KindCode:       handler(l, l.code),
 			cluster.KindAllowBlobs: handler(l, l.allowBlobs),
 			l.config.ActorKind:     handler(l, l.actorMessage),
 		},

@@ -41,6 +41,7 @@ func (l *List) checkReport(from peer.Worker, m *messages.Report) error {
 	return l.withPool(from, func(view kv.View, pool Pool) error {
 		m.Deployments = slices.DeleteFunc(m.Deployments, func(d *messages.DeploymentReport) bool { return !pool.hasID(view, d.Processor) })
 		m.Workers = slices.DeleteFunc(m.Workers, func(o *messages.Object) bool { return !pool.hasID(view, o.GetWorker().GetProcessor()) })
+		m.BuildProblems = slices.DeleteFunc(m.BuildProblems, func(p *messages.BuildProblem) bool { return !pool.hasID(view, p.Processor) })
 		return nil
 	})
 }
@@ -59,6 +60,10 @@ func truncateReport(m *messages.Report) {
 			*text = head(*text, messages.MaxName)
 		}
 		d.Message, d.NextMessage = tail(d.Message, maxMessage), tail(d.NextMessage, maxMessage)
+	}
+	m.BuildProblems = m.BuildProblems[:min(len(m.BuildProblems), messages.MaxBuildProblems)]
+	for _, p := range m.BuildProblems {
+		p.Node, p.Message = "", tail(p.Message, model.MaxMessage)
 	}
 	m.Workers = m.Workers[:min(len(m.Workers), maxReported)]
 	for i, o := range m.Workers {

@@ -41,6 +41,7 @@ import (
 //	m/ix/w/ time(8) name           the id of a worker node that has been down since that time
 //	m/rebalance                    empty: the slots must be placed again
 //	m/standby/ id                  the ids of a processor's standby nodes, if not all nodes stand by
+//	m/builds/ id                   the build problems that a node has reported, as a Report
 //	m/view                         the index(8) of the last entry that changed the views of all nodes
 //	m/view/ id                     the index(8) of the last entry that changed only this node's view
 //	m/backup                       the status of the continuous backup, if there is one
@@ -99,6 +100,9 @@ const (
 	versionLists     = "m/versions/"
 	versionManifests = "m/manifests/"
 )
+
+// buildProblems exists from LevelStoredCode on.
+const buildProblems = "m/builds/"
 
 // kindOf is the kind that a word stands for.
 func kindOf(word string) messages.Kind {

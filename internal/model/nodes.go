@@ -240,6 +240,7 @@ func (c *change) forget(node *messages.Object) {
 // vacate removes what ran on a node, and returns the removed deployments. The caller places their
 // slots again.
 func (c *change) vacate(node *messages.Object) []*messages.Object {
+	c.dropRecord(path(buildProblems, node.Id))
 	c.removeReferring(reference{messages.Kind_KIND_NODE, node.Id}, messages.Kind_KIND_WORKER)
 	deployments := referring(c, reference{messages.Kind_KIND_NODE, node.Id}, messages.Kind_KIND_DEPLOYMENT)
 	for _, d := range deployments {

@@ -23,10 +23,11 @@ func (c *change) report(m *messages.Report) *messages.Error {
 	if refusal := c.reportedVersion(node, m.VersionManifest); refusal != nil {
 		return refusal
 	}
-	gaveUp := false
+	gaveUp, moves := false, c.setBuildProblems(node.Id, m.BuildProblems)
 	for _, deployment := range referring(c, reference{node.Kind, node.Id}, messages.Kind_KIND_DEPLOYMENT) {
 		processor := load(c, messages.Kind_KIND_PROCESSOR, deployment.GetDeployment().Processor)
 		i := slices.IndexFunc(m.Deployments, func(r *messages.DeploymentReport) bool { return r.Processor == processor.Id })
+		proven := processor.GetProcessor().Proven
 		if i < 0 {
 			c.reported(deployment, processor, &messages.DeploymentReport{})
 		} else {
@@ -34,10 +35,13 @@ func (c *change) report(m *messages.Report) *messages.Error {
 		}
 		c.settle(processor)
 		gaveUp = c.giveUp(processor) || gaveUp
+		moves = moves || proven != processor.GetProcessor().Proven && len(unbuiltNodes(c)[processor.Id]) > 0
 	}
 	c.setWorkers(node, m.Workers)
-	if gaveUp {
+	if gaveUp || moves && !isLarge(c) {
 		c.place()
+	} else if moves {
+		c.setRebalanceDue(true)
 	}
 	return nil
 }

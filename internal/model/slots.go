@@ -57,6 +57,7 @@ func (c *change) place() {
 		takeoverWaits = c.chooseVersion(o) || takeoverWaits
 		wants = append(wants, fit.want(o))
 	}
+	c.avoidUnbuilt(processors, wants)
 	c.setRebalanceDue(isLarge(c) && c.stabilize(processors, wants) || takeoverWaits)
 	c.chooseStandby(hosts, wants)
 	if paused {

@@ -45,9 +45,11 @@ func (c *change) chooseStandby(hosts []placement.Host, wants []placement.Want) {
 	}
 }
 
+// standsBy reports whether a node builds a processor without having its slots. A node whose build has
+// failed keeps trying, so that placement learns when it has recovered.
 func standsBy(view kv.View, processor string, node messages.NodeID) bool {
 	nodes := standbyOf(view, processor)
-	return nodes == nil || slices.Contains(nodes, string(node))
+	return nodes == nil || slices.Contains(nodes, string(node)) || slices.Contains(unbuiltOn(view, string(node)), processor)
 }
 
 // PlacedOnly returns the IDs of those of a node's Candidates for which it is not a standby node.

@@ -27,7 +27,7 @@ import (
 // must check that the request concerns only that node and its pool.
 var (
 	allowedKinds = []peer.Kind{cluster.KindPropose, cluster.KindReadIndex, cluster.KindQuery, kindActor,
-		cluster.KindView, cluster.KindAnnounce, cluster.KindLeave, cluster.KindRepository, cluster.KindCredential, cluster.KindAllowBlobs}
+		cluster.KindView, cluster.KindAnnounce, cluster.KindLeave, cluster.KindRepository, cluster.KindCode, cluster.KindCredential, cluster.KindAllowBlobs}
 	// 4 to 11 are the router's: call, await, servers, placements, hosted, await some, digest and poll.
 	// The last two belong to the rollback guard.
 	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, kindProbeDisk, kindApplied, kindHoldBlobs, kindBackupStatus, kindKeys, kindConfirm, kindClosing, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}

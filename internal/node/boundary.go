@@ -51,6 +51,8 @@ type code struct {
 	close   func() error
 	// secretFor returns the name of the secret with which a list reads a repository, or "".
 	secretFor func(list []*messages.Repository, repository string) string
+	// pack is source.Source.Pack, or nil if the node reads no repositories.
+	pack func(ctx context.Context, repository, commit string, fetch bool) ([]byte, error)
 }
 
 // codeSource reads repositories, for the API and for the workers.

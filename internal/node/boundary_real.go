@@ -98,7 +98,7 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 	as := func(apart bool) func(name string) bool {
 		return func(name string) bool { return inherits(name, apart) }
 	}
-	repositories, err := source.New(source.Config{Dir: filepath.Join(p.path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: inputs, Stored: inputs.readRepository, BuildSecrets: buildSecrets(inputs), Inherit: as(false), Logger: logger})
+	repositories, err := source.New(source.Config{Dir: filepath.Join(p.path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: inputs, Stored: inputs.readRepository, CodeStore: codeStores(inputs), BuildSecrets: buildSecrets(inputs), Inherit: as(false), Logger: logger})
 	if err != nil {
 		return code{}, err
 	}
@@ -117,7 +117,7 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 	}
 	workers := newWorkers(c.starter(launcher))
 	workers.logger, workers.announceShutdown = logger, launcher.AnnounceShutdown
-	opened := code{source: from, workers: workers, close: launcher.Close, secretFor: source.SecretFor}
+	opened := code{source: from, workers: workers, close: launcher.Close, secretFor: source.SecretFor, pack: repositories.Pack}
 	if c.TestRelay != "" {
 		opened.source = relayedSource{from, from, c.Watchdog[0]}
 	}

@@ -19,6 +19,8 @@ type buildInputs interface {
 	source.Listed
 	secretID(ctx context.Context, name string) (string, error)
 	readRepository(context.Context, *messages.ReadRepositoryRequest) (*messages.ReadRepositoryResponse, error)
+	storesCode() bool
+	StoredCode(context.Context, *messages.CodeRequest) (*messages.StoredCode, error)
 }
 
 func (n *Node) secretID(_ context.Context, name string) (string, error) {

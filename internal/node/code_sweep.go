@@ -33,7 +33,11 @@ func (n *Node) sweepCode(ctx context.Context) {
 		replicas := n.replicas.all()
 		for _, group := range slices.Sorted(maps.Keys(replicas)) {
 			if rep := replicas[group]; group != messages.Meta && rep.IsLeader() {
-				if err := n.sweepPartition(ctx, group, rep); err != nil && ctx.Err() == nil {
+				err := n.sweepPartition(ctx, group, rep)
+				if err == nil {
+					err = n.pruneCode(ctx, group, rep)
+				}
+				if err != nil && ctx.Err() == nil {
 					n.log.Warn("cannot check which old code versions workflows need; keeping all of them", "group", group.Name(), "error", err)
 				}
 			}

@@ -216,7 +216,7 @@ func (n *Node) live() {
 	}
 	n.loops.Store(l)
 	n.heedNetwork() // before a partition is opened that would make up for lost time
-	for _, run := range []func(context.Context){l.watch.Run, l.align.Run, l.host.Run, l.compare.Run, n.followModel, n.followMembers, n.measure, n.reclaimDisk, n.releaseIdleMemory, n.heedRefusal, n.expireQueues, n.sweepCode, n.controlDemand, n.setAccess, n.purgeOldLog, n.logEvents, n.blobs.Run} {
+	for _, run := range []func(context.Context){l.watch.Run, l.align.Run, l.host.Run, l.compare.Run, n.followModel, n.followMembers, n.measure, n.reclaimDisk, n.releaseIdleMemory, n.heedRefusal, n.expireQueues, n.sweepCode, n.storePacks, n.controlDemand, n.setAccess, n.purgeOldLog, n.logEvents, n.blobs.Run} {
 		n.tasks.Go(func() { run(n.stopping) })
 	}
 	n.watchDisk()

@@ -65,6 +65,7 @@ func modelInfo(v kv.View) *messages.NetworkInfo {
 	info.FeatureLevel, info.PendingPartitions = model.FeatureLevel(v), model.PendingPartitions(v)
 	_, info.LevelDue, _ = model.LevelDue(v)
 	info.OutdatedVersions, _ = model.OutdatedVersions(v, messages.FeatureLevel)
+	info.BuildProblems = model.BuildProblems(v)
 	info.Nodes, _ = model.List(v, messages.Kind_KIND_NODE, model.Filter{}, "", 0)
 	for _, o := range info.Nodes {
 		if o.GetStatus() == model.Up {

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/schedules"
 	"github.com/elasticcode/flow/internal/partition/sinks"
 	partitionsources "github.com/elasticcode/flow/internal/partition/sources"
+	"github.com/elasticcode/flow/internal/partition/storedcode"
 	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
@@ -166,6 +167,8 @@ func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages
 		return partition.Recording(view, q.Recording, now, to)
 	case *messages.QueryRequest_Canary:
 		to.Canary = partition.CanaryCounts(view, q.Canary.GetProcessor(), now)
+	case *messages.QueryRequest_Code:
+		to.Code = storedcode.Read(view, q.Code)
 	case *messages.QueryRequest_Pins:
 		to.Pins = partition.QueryPins(view, q.Pins)
 	case *messages.QueryRequest_WorkflowPins:

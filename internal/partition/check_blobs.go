@@ -6,6 +6,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/partition/state/timer"
 	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/internal/partition/storedcode"
 	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
@@ -14,7 +15,7 @@ import (
 // references. It is sealed while it has any, and has a timer otherwise.
 func (c *check) blobs(inline []messages.Reference) {
 	names := map[messages.Reference]uint64{}
-	for _, r := range slices.Concat(inline, c.chunkBlobs(), c.uploadedBlobs(), c.heldBlobs()) {
+	for _, r := range slices.Concat(inline, c.chunkBlobs(), c.uploadedBlobs(), c.heldBlobs(), storedcode.Blobs(c.view)) {
 		names[r]++
 	}
 	unnamed, version := 0, value.BlobVersion(c.view)

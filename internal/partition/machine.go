@@ -21,6 +21,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/slots"
 	"github.com/elasticcode/flow/internal/partition/sources"
 	"github.com/elasticcode/flow/internal/partition/state/codec"
+	"github.com/elasticcode/flow/internal/partition/storedcode"
 	"github.com/elasticcode/flow/internal/partition/values"
 	"github.com/elasticcode/flow/internal/partition/workflows"
 	"github.com/elasticcode/flow/messages"
@@ -122,7 +123,7 @@ var errNotOurs = errors.New("not a partition command")
 var handlers = func() map[messages.CommandType]apply.Command {
 	all := map[messages.CommandType]apply.Command{}
 	for _, c := range slices.Concat(own, calls.Commands, gates.Commands, queues.Commands, schedules.Commands, workflows.Commands,
-		durable.Commands, letters.Commands, requests.Commands, sinks.Commands, slots.Commands, sources.Commands, values.Commands) {
+		durable.Commands, letters.Commands, requests.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands) {
 		all[c.Type] = c
 	}
 	return all

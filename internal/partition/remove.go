@@ -7,6 +7,7 @@ import (
 	"github.com/elasticcode/flow/internal/partition/schedules"
 	"github.com/elasticcode/flow/internal/partition/slots"
 	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/partition/storedcode"
 	"github.com/elasticcode/flow/internal/storedtext"
 	"github.com/elasticcode/flow/messages"
 )
@@ -70,6 +71,7 @@ func removeEmpty(ctx *apply.Context) (again bool) {
 		}
 		p.Config, p.Leaving = nil, false
 		calls.RemoveClasses(ctx, p.ID)
+		storedcode.DeleteAll(ctx, p.ID)
 		calls.SetProcessorRate(ctx, p, "")
 	}
 	return again

@@ -105,7 +105,11 @@ func (s *Source) checkOut(ctx context.Context, repository string, want *messages
 		}
 		return errors.Join(err, writeNotes(c.dir, c.notes), s.use(c.dir))
 	}
-	if err := s.withMirror(ctx, repository, try); err != nil || there {
+	open := s.withCommit
+	if depth > 0 {
+		open = s.withMirror
+	}
+	if err := open(ctx, repository, try); err != nil || there {
 		return c, err
 	}
 	// A submodule may be of this very repository: its lock is not held meanwhile.

@@ -75,7 +75,7 @@ func (s *Source) containedPackages(ctx context.Context, p *messages.Processor, c
 	if n.project {
 		whole := n
 		whole.Package = cmp.Or(n.Package, ".") + "/" // so its key differs from that of the requirements alone
-		dir, err := s.installContained(ctx, whole, c, e, progress)
+		dir, err := s.recordedContained(ctx, whole, c, e, progress)
 		if err == nil || ctx.Err() != nil {
 			return dir, err
 		}
@@ -87,7 +87,7 @@ func (s *Source) containedPackages(ctx context.Context, p *messages.Processor, c
 	if n.Requirements == "" {
 		return "", nil
 	}
-	return s.installContained(ctx, n, c, e, progress)
+	return s.recordedContained(ctx, n, c, e, progress)
 }
 
 // indexVariables are the node's variables that configure pip's indexes without referring to local
@@ -135,7 +135,7 @@ func (s *Source) installContained(ctx context.Context, n needs, c checkout, e *m
 		n.Requirements += "\n" + project{folder: n.Package, requires: n.Local}.requiresFrom(n.Folder)
 	}
 	// Python would not find an editable package in pip's --target, which is no site directory.
-	for name, text := range map[string]string{"requirements.txt": editable.ReplaceAllString(n.Requirements, ""), "constraints.txt": n.Constraints} {
+	for name, text := range map[string]string{"requirements.txt": editable.ReplaceAllString(n.Requirements, ""), "constraints.txt": n.Constraints + "\n" + n.recorded} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text+"\n"), 0o600); err != nil {
 			return "", buildFailure(c, err)
 		}

@@ -39,11 +39,14 @@ type needs struct {
 	Metadata     string            `json:",omitempty"` // replaces Commit in a shared install; see metadataDigest
 	Secrets      map[string]string `json:",omitempty"` // Secrets.IDs
 	Build        *pythonBuild      `json:",omitempty"`
+	Record       string            `json:",omitempty"` // identifies the package record of a separate environment
 
 	project bool   // it is a package, which is installed
 	locked  bool   // Constraints has the versions of uv.lock
 	stale   string // a dependency that uv.lock does not satisfy; empty if there is none
 	needsUV bool   // the project names sources for its dependencies that pip would ignore
+
+	recorded string // constraints from the commit's package record
 }
 
 // ready is the name of the file that says that an environment is complete. A
@@ -69,7 +72,7 @@ func (s *Source) environment(ctx context.Context, p *messages.Processor, python 
 
 // lockedEnvironment is like environmentFor, but ignores a uv.lock that is out of date.
 func (s *Source) lockedEnvironment(ctx context.Context, n needs, c checkout, progress func(string)) (environment, error) {
-	e, err := s.environmentFor(ctx, n, c, progress)
+	e, err := s.recordedEnvironment(ctx, n, c, progress)
 	if err == nil || !n.locked || ctx.Err() != nil {
 		return e, err
 	}
@@ -77,7 +80,7 @@ func (s *Source) lockedEnvironment(ctx context.Context, n needs, c checkout, pro
 	if n.stale != "" {
 		note := "uv.lock is out of date and was ignored: " + n.stale + "; run uv lock, and commit the file"
 		progress(note)
-		e, err = s.environmentFor(ctx, n, c, progress)
+		e, err = s.recordedEnvironment(ctx, n, c, progress)
 		e.notes = append(e.notes, note)
 		return e, err
 	}

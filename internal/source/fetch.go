@@ -103,6 +103,11 @@ func (m *mirror) remote() []string {
 // list returns the repository's references. Over SSH it uses git if available, so that the user's
 // SSH configuration applies.
 func (m *mirror) list(ctx context.Context, r *git.Remote, auth transport.AuthMethod) ([]*plumbing.Reference, error) {
+	if m.listTimeout > 0 {
+		limited, cancel := context.WithTimeout(ctx, m.listTimeout)
+		defer cancel()
+		ctx = limited
+	}
 	var failed error
 	if m.git != "" && m.address.deploy == nil && m.address.isSSH() {
 		var out string

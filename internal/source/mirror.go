@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/go-git/go-billy/v5/osfs"
 	"github.com/go-git/go-git/v5"
@@ -35,6 +36,8 @@ type mirror struct {
 	lock    *os.File // the mirror's
 	logger  *slog.Logger
 	read    storedrepo.Reader
+
+	listTimeout time.Duration // 0 if there is no limit
 }
 
 // defaultReference is where a mirror keeps what the repository's HEAD points to.

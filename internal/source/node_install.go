@@ -25,6 +25,8 @@ type nodeInstall struct {
 	project  *nodeProject // nil if there is only a build command to run
 	build    string       // the processor's build command
 	progress func(string)
+	record   string // the lock file from the commit's package record
+	separate bool   // the environment is only for that record
 }
 
 // installNodeProject installs what a module needs, runs the build command, and points e to the result.
@@ -43,11 +45,11 @@ func (s *Source) installNodeProject(ctx context.Context, node interpreter, c che
 	case n.project != nil && project.manager.note != "":
 		e.Notes = append(e.Notes, project.manager.note)
 	}
-	if n.project != nil && project.shared {
-		e.Packages, err = n.shared(ctx)
+	dir, copied, err := n.recorded(ctx)
+	if !copied {
+		e.Packages = dir
 		return err
 	}
-	dir, err := n.inCopy(ctx)
 	if err == nil {
 		e.Dir, e.Packages = filepath.Join(dir, "checkout"), dir
 		return nil
@@ -102,6 +104,9 @@ func (n nodeInstall) shared(ctx context.Context) (string, error) {
 				return err
 			}
 		}
+		if err := n.writeRecord(b, "."); err != nil {
+			return err
+		}
 		n.announce()
 		if err := b.run(ctx, ".", "npm", append(n.project.manager.npmInstall(), "--omit=dev")...); err != nil {
 			return err
@@ -134,20 +139,34 @@ func pointTo(link, target string) error {
 
 func (n nodeInstall) announce() {
 	manager := n.project.manager
-	if !manager.locked {
+	if !manager.locked && n.record == "" {
 		n.progress("the project has no lock file: " + manager.name + " installs the latest versions that package.json allows")
 	}
 	n.progress("installing packages with " + manager.name + " for Node.js " + n.node.Version)
 }
 
+// root returns the folder in which the install and the build command run.
+func (n nodeInstall) root() string {
+	if n.project == nil {
+		return "."
+	}
+	return n.project.root
+}
+
+// copyKey returns the key of the environment that inCopy builds.
+func (n nodeInstall) copyKey() string {
+	c := n.checkout
+	key := n.source.secrets.keyOf("nodejs project", n.node.Major, n.node.Platform, c.key, c.commit, c.notes, n.root(), n.project != nil, n.build)
+	if n.separate {
+		return keyOf(key, n.record)
+	}
+	return key
+}
+
 // inCopy installs and builds the project in a copy of the whole checkout.
 func (n nodeInstall) inCopy(ctx context.Context) (string, error) {
-	c, root := n.checkout, "."
-	if n.project != nil {
-		root = n.project.root
-	}
-	key := n.source.secrets.keyOf("nodejs project", n.node.Major, n.node.Platform, c.key, c.commit, c.notes, root, n.project != nil, n.build)
-	return n.once(ctx, "environments", key, "checkout", func(b *nodeBuild) error {
+	root := n.root()
+	return n.once(ctx, "environments", n.copyKey(), "checkout", func(b *nodeBuild) error {
 		if err := n.installInCopy(ctx, b); err != nil {
 			return err
 		}
@@ -181,6 +200,9 @@ func (n nodeInstall) installInCopy(ctx context.Context, b *nodeBuild) error {
 	}
 	install := func(scripts bool) error {
 		if err := n.copyCheckout(ctx, b); err != nil {
+			return err
+		}
+		if err := n.writeRecord(b, n.project.root); err != nil {
 			return err
 		}
 		args := manager.install(scripts)

@@ -26,6 +26,8 @@ type Config struct {
 
 	// Stored reads the repositories that the network stores. It is nil outside a network.
 	Stored storedrepo.Reader
+	// CodeStore returns the store for the context of a call of Prepare. It and its result can be nil.
+	CodeStore func(context.Context) CodeStore
 	// BuildSecrets decrypts a processor's build secrets, which are given as VARIABLE=NAME.
 	BuildSecrets func(ctx context.Context, secrets []string) (Secrets, error)
 	// PipOnly selects pip for all Python packages, even if uv is available.
@@ -71,6 +73,7 @@ type Source struct {
 	git          string        // the git program; empty: there is none
 	installs     chan struct{} // full: as many installers run as may at once
 	secrets      Secrets       // of the processor that is being prepared
+	deployment   *deployment   // nil unless the network stores the code that is being prepared
 	uvFailed     *atomic.Int64 // when uv last failed to install, in Unix seconds
 }
 
@@ -183,17 +186,14 @@ func readModule(m *mirror, commit string, p *messages.Processor) (read moduleTex
 	return read, err
 }
 
-// Prepare makes a processor's code ready to run: the commit it resolved to
+// prepare makes a processor's code ready to run: the commit it resolved to
 // (or, when there is none yet, resolves to now), checked out, with an
-// environment for it. What is there already is taken as it is. progress, when
-// it is not nil, is told what is done, line by line, from the calling goroutine
+// environment for it. What is there already is taken as it is. progress
+// is told what is done, line by line, from the calling goroutine
 // or, while a command runs, from another.
-func (s *Source) Prepare(ctx context.Context, p *messages.Processor, progress func(line string)) (messages.Environment, error) {
+func (s *Source) prepare(ctx context.Context, p *messages.Processor, progress func(line string)) (messages.Environment, error) {
 	if name, ok := messages.BuiltinOf(p.GetGitrepo()); ok {
 		return s.prepareBuiltin(ctx, p, name)
-	}
-	if progress == nil {
-		progress = func(string) {}
 	}
 	c, err := s.forSubmodules(ctx, p).checkout(ctx, p, progress)
 	if err != nil {

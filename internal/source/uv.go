@@ -99,7 +99,11 @@ func (b *builder) useUV(tool string) {
 // runInstaller installs packages. uv is stricter than pip, and lacks some of its settings, so pip
 // repeats what the node's copy of uv fails to install.
 func (b *builder) runInstaller(ctx context.Context, env []string, dir string, args ...string) error {
-	err := b.runAs(ctx, b.tool, env, dir, slices.Concat(b.install, args)...)
+	recorded, err := b.recordFlags()
+	if err != nil {
+		return err
+	}
+	err = b.runAs(ctx, b.tool, env, dir, slices.Concat(b.install, recorded, args)...)
 	if err == nil || b.tool == "" || ctx.Err() != nil || isNoPackage(err) {
 		return err
 	}

@@ -148,6 +148,7 @@ func Examine(ctx context.Context, say command.Wording, network *client.Client) (
 		processors = append(processors, o)
 	}
 	findings = append(findings, examineProcessors(say, processors)...)
+	findings = append(findings, examineBuilds(info.BuildProblems, processors)...)
 	dead, err := network.ListDead(ctx, &messages.ListDeadRequest{Rows: 100})
 	if err != nil {
 		return append(findings, Finding{"failed calls", Fail, err.Error(), ""}), work, nil

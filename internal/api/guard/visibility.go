@@ -126,7 +126,12 @@ func (g *Guard) trim(ctx context.Context, procedure string, who *identity, answe
 		case *messages.NetworkInfo:
 			if ok, _ := who.Has("LS_NODES"); !ok {
 				m.Nodes, m.Groups, m.Unreachable, m.SeenBy = nil, nil, nil, ""
+				m.BuildProblems = nil
 			}
+			m.BuildProblems = slices.DeleteFunc(m.BuildProblems, func(p *messages.BuildProblem) bool {
+				o, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, p.Processor)
+				return !ok || !who.mayOn(view, o, access.ViewProcessorCode)
+			})
 		default:
 			if rule.Filtered() {
 				return messages.Errorf(messages.Denied, "call", procedure, "%s does not have permission to see all of the data in the response", who.Name)

@@ -12,13 +12,14 @@ func Shared(strategy string, hosts []Host, wants []Want, current []Share) []Shar
 		room := 0
 		for h := range b.hosts {
 			if b.pin[w] == anywhere || b.pin[w] == h {
-				room += b.wants[w].Most(b.hosts[h])
+				room += b.most(w, h)
 			}
 		}
 		b.due[w] = min(b.wants[w].Slots, room)
+		b.avoid(w)
 		for h, n := range b.slots[w] {
 			if n > 0 {
-				b.add(w, h, -max(0, n-b.wants[w].Most(b.hosts[h])))
+				b.add(w, h, -max(0, n-b.most(w, h)))
 			}
 		}
 		for b.has(w) > b.due[w] {
@@ -57,7 +58,7 @@ func (b *board) prefer(w int) {
 		if host.Node != b.wants[w].Prefer {
 			continue
 		}
-		there := min(b.due[w], b.wants[w].Most(host))
+		there := min(b.due[w], b.most(w, h))
 		b.add(w, h, -b.slots[w][h]) // take the slots from the other hosts
 		for b.has(w) > b.due[w]-there {
 			b.add(w, b.worst(w), -1)
@@ -74,7 +75,7 @@ func (b *board) layer(h, n int) int { return n / b.hosts[h].CPUs }
 func (b *board) leastCrowded(w int) int {
 	best := -1
 	for h := range b.hosts {
-		if b.slots[w][h] >= b.wants[w].Most(b.hosts[h]) || b.pin[w] != anywhere && b.pin[w] != h {
+		if b.slots[w][h] >= b.most(w, h) || b.pin[w] != anywhere && b.pin[w] != h {
 			continue
 		}
 		if best < 0 {
@@ -117,7 +118,7 @@ func (b *board) spread(w int) bool {
 				continue
 			}
 			then := b.layer(to, b.used[to])
-			if (then < was || then == was && !efficient && b.uneven(w, from, to)) && b.slots[w][to] < b.wants[w].Most(b.hosts[to]) && b.unitLayer(w, to, 1) == 0 {
+			if (then < was || then == was && !efficient && b.uneven(w, from, to)) && b.slots[w][to] < b.most(w, to) && b.unitLayer(w, to, 1) == 0 {
 				b.add(w, from, -1)
 				b.add(w, to, 1)
 				return true

@@ -41,6 +41,7 @@ type Want struct {
 	Strategy  string   // empty: that of all wants
 	Prefer    string   // id of the node that is filled first; empty: none
 	Stays     bool     // its slots are not moved to even out the hosts
+	Avoid     []string // ids of the nodes that get only the slots that fit nowhere else
 
 	Resources map[string]float64 // units that a slot takes
 }
@@ -86,6 +87,7 @@ type board struct {
 	pin      []int // host of a pinned want; anywhere, or nowhere
 
 	requested map[hostResource]int // thousandths of a unit, over all wants
+	limits    [][]int              // by want and host; nil for a want that avoids no host
 }
 
 const (
@@ -96,7 +98,7 @@ const (
 func newBoard(strategy string, hosts []Host, wants []Want, current []Share) *board {
 	b := &board{strategy: strategy, hosts: hosts, wants: wants,
 		slots: make([][]int, len(wants)), used: make([]int, len(hosts)),
-		due: make([]int, len(wants)), pin: make([]int, len(wants))}
+		due: make([]int, len(wants)), pin: make([]int, len(wants)), limits: make([][]int, len(wants))}
 	host := make(map[string]int, len(hosts))
 	for h := range hosts {
 		host[hosts[h].Node] = h

@@ -56,7 +56,7 @@ func (b *board) moveToFreeUnits(w int) bool {
 			continue
 		}
 		for to := range b.hosts {
-			if b.slots[w][to] < b.wants[w].Most(b.hosts[to]) && b.unitLayer(w, to, 1) == 0 {
+			if b.slots[w][to] < b.most(w, to) && b.unitLayer(w, to, 1) == 0 {
 				b.add(w, from, -1)
 				b.add(w, to, 1)
 				return true

@@ -114,6 +114,9 @@ func stale(ctx *apply.Context, id messages.CallID) *messages.Reply {
 
 // outcome applies the outcome of an attempt whose worker survived.
 func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
+	if tryOtherNode(ctx, k, rec, c) {
+		return
+	}
 	if c.Outcome == messages.Outcome_RELEASED {
 		releasedByHome(ctx, rec, c.Outdated)
 		if wasInterrupted(rec) {

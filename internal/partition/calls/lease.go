@@ -48,6 +48,8 @@ func lease(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *ca
 	wait := homeWait(ctx.Tx, rec)
 	if version != "" {
 		l = slotOfVersion(ctx, p, version, affinity)
+	} else if len(rec.UnpreparedOn) > 0 {
+		l = untriedSlot(ctx, p, rec)
 	} else if wait > 0 && former == nil {
 		l = homeOf(ctx, p, rec, state)
 	}

@@ -142,3 +142,8 @@ func formerOf(view kv.View, id string) *messages.FormerCodes {
 	}
 	return kept
 }
+
+// ReplacedSince returns the recent code that was replaced after a time.
+func ReplacedSince(view kv.View, id string, since int64) []*messages.Code {
+	return codesOf(slices.DeleteFunc(formerOf(view, id).Codes, func(c *messages.FormerCode) bool { return c.Replaced <= since })...)
+}

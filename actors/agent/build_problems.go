@@ -1,0 +1,110 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxProblem limits the bytes of a reported message. It exceeds what the model stores, because the
+// model first removes credentials.
+const maxProblem = 2000
+
+type processorKey struct{}
+
+// ProcessorOf returns the processor's ID in a context that the agent has passed to Prepare.
+func ProcessorOf(ctx context.Context) string {
+	id, _ := ctx.Value(processorKey{}).(string)
+	return id
+}
+
+func withProcessor(ctx context.Context, id string) context.Context {
+	return context.WithValue(ctx, processorKey{}, id)
+}
+
+// Results of preparing code in the background.
+type (
+	// pinsPrepared has the environments of the commits that calls are pinned to.
+	pinsPrepared struct{ environments []messages.Environment }
+	// packagesCompared has the warnings about an environment from before LevelStoredCode.
+	packagesCompared struct {
+		environment *environment
+		warnings    []string
+	}
+)
+
+func (a *agent) storesCode() bool {
+	return a.values != nil && a.values.Level() >= messages.LevelStoredCode
+}
+
+// recordPackages prepares the existing environments again once the network stores code, which records
+// their packages. Otherwise the next new node would choose the versions. It reports whether it did.
+func (a *agent) recordPackages() bool {
+	if !a.unrecorded || a.builds.building > 0 || !a.storesCode() {
+		return false
+	}
+	a.unrecorded = false
+	var ready []*environment
+	for _, e := range a.builds.known {
+		if e.ready && !e.isExternal() {
+			ready = append(ready, e)
+		}
+	}
+	slices.SortFunc(ready, func(x, y *environment) int {
+		return cmp.Or(cmp.Compare(x.key.processor, y.key.processor), cmp.Compare(x.key.commit, y.key.commit))
+	})
+	ctx, self := a.ctx, a.builds.agent
+	a.system.Go(func() {
+		for _, e := range ready {
+			if result, err := a.code.Prepare(withProcessor(ctx, e.key.processor), e.processor, func(string) {}); err == nil {
+				a.system.Tell(self, &packagesCompared{e, result.Warnings})
+			}
+		}
+	})
+	return true
+}
+
+// buildProblems returns the failures of the serving code that this node prepares, followed by the
+// warnings about serving and pinned code.
+func (a *agent) buildProblems(now *Assignments) []*messages.BuildProblem {
+	if !a.storesCode() {
+		return nil
+	}
+	processors := slices.Clone(now.Standby)
+	for _, d := range now.Assignments {
+		processors = append(processors, d.Processor)
+	}
+	slices.SortFunc(processors, func(x, y *messages.Object) int { return cmp.Compare(x.Id, y.Id) })
+	var failures, warnings []*messages.BuildProblem
+	for _, o := range slices.CompactFunc(processors, func(x, y *messages.Object) bool { return x.Id == y.Id }) {
+		e := a.builds.known[environmentOf(o)]
+		if e == nil || e.isExternal() {
+			continue
+		}
+		if e.failed > 0 {
+			failures = append(failures, &messages.BuildProblem{Processor: o.Id, Failed: true, Message: e.message})
+		}
+		texts := slices.Concat(e.environment.Warnings, a.pinWarnings[o.Id])
+		slices.Sort(texts)
+		for _, text := range slices.Compact(texts) {
+			warnings = append(warnings, &messages.BuildProblem{Processor: o.Id, Message: text})
+		}
+	}
+	all := slices.Concat(failures, warnings)
+	for _, problem := range all {
+		problem.Message = strings.ToValidUTF8(problem.Message[max(0, len(problem.Message)-maxProblem):], "")
+	}
+	return all[:min(len(all), messages.MaxBuildProblems)]
+}
+
+// warnings returns the warnings by processor.
+func (m *pinsPrepared) warnings() map[string][]string {
+	all := map[string][]string{}
+	for _, e := range m.environments {
+		all[e.Processor] = append(all[e.Processor], e.Warnings...)
+	}
+	return all
+}

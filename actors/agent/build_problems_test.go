@@ -1,0 +1,38 @@
+package agent
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestFailedBuildIsReportedUntilItSucceeds(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		builds := w.builds[lead1]
+		failed := func() bool {
+			problems := w.partition.lastReport().GetBuildProblems()
+			return len(problems) == 1 && problems[0].Failed && problems[0].Message == "no index"
+		}
+		builds.set(func() { builds.fail = errors.New("no index") })
+		w.place("c1", map[messages.NodeID]int32{lead1: 1})
+		w.until("the failure is reported", time.Second, failed)
+		builds.set(func() { builds.fail = nil })
+		w.until("the failure is withdrawn", time.Minute, func() bool { return !failed() })
+	})
+}
+
+func TestUpgradeRecordsThePackagesOfExistingEnvironments(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		w.store.set(func() { w.store.level = messages.LevelStoredCode - 1 })
+		w.place("c1", map[messages.NodeID]int32{lead1: 1})
+		for want := 1; want <= 2; want++ {
+			time.Sleep(time.Minute) // in virtual time
+			if got := w.builds[lead1].asked(); len(got) != want {
+				t.Fatalf("prepared %v, want %d times", got, want)
+			}
+			w.store.set(func() { w.store.level = messages.LevelStoredCode })
+		}
+	})
+}

@@ -1,0 +1,55 @@
+//go:build !wasip1
+
+package node
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/elasticcode/flow/actors"
+	"github.com/elasticcode/flow/actors/agent"
+	"github.com/elasticcode/flow/cluster"
+	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/messages"
+)
+
+// storedCodeTimeout limits how long a build waits for its processor's partition.
+const storedCodeTimeout = 5 * time.Minute
+
+// codeStores returns the function that connects a build to its processor's stored code.
+func codeStores(from buildInputs) func(context.Context) source.CodeStore {
+	return func(ctx context.Context) source.CodeStore {
+		id := agent.ProcessorOf(ctx)
+		if id == "" || !from.storesCode() {
+			return nil
+		}
+		return func(ctx context.Context, r *messages.CodeRequest) (*messages.StoredCode, error) {
+			ctx, cancel := context.WithTimeout(ctx, storedCodeTimeout)
+			defer cancel()
+			r.Query.Processor = id
+			for pause := actors.FirstRetryPause; ; pause = min(2*pause, actors.MaxRetryPause) {
+				stored, err := from.StoredCode(ctx, r)
+				if err == nil || !actors.Temporary(err) || errors.Is(err, messages.Exhausted) || !actors.Sleep(ctx, pause) {
+					return stored, err
+				}
+			}
+		}
+	}
+}
+
+func (n *Node) storesCode() bool {
+	return !n.config.TestClock && n.knownLevel() >= messages.LevelStoredCode
+}
+
+func (r remoteCluster) storesCode() bool { return r.Level() >= messages.LevelStoredCode }
+
+// StoredCode sends a build's request to a server.
+func (r remoteCluster) StoredCode(ctx context.Context, q *messages.CodeRequest) (*messages.StoredCode, error) {
+	body, err := r.node.request(ctx, cluster.KindCode, q)
+	if err != nil {
+		return nil, err
+	}
+	response := new(messages.StoredCode)
+	return response, messages.Decode(body, response)
+}
