@@ -12,7 +12,7 @@ func TestFailedBuildIsReportedUntilItSucceeds(t *testing.T) {
 	inWorld(t, 1, 1, func(t *testing.T, w *world) {
 		builds := w.builds[lead1]
 		failed := func() bool {
-			problems := w.partition.lastReport().GetBuildProblems()
+			problems := lastReport(w).GetBuildProblems()
 			return len(problems) == 1 && problems[0].Failed && problems[0].Message == "no index"
 		}
 		builds.set(func() { builds.fail = errors.New("no index") })

@@ -2,6 +2,7 @@ package source
 
 import (
 	"context"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -152,30 +153,36 @@ func TestNpmBuildsUseTheRecordedVersions(t *testing.T) {
 	store := newCodeStore()
 	p := newRepository(t, map[string]string{"jobs.js": "exports.f = () => require('tax')"}).deploy("jobs", map[string]string{"package.json": `{"dependencies":{"tax":"*"}}`})
 	p.CommitLevel = 0
-	for i, build := range []string{"first", "later", "concurrent"} {
+	for i, build := range []string{"first", "later", "concurrent", "interrupted"} {
 		registry, s := newRegistry(t)
-		if registry.publish(t, "tax", "1.0.0", "", "module.exports = 1"); i > 0 {
-			registry.publish(t, "tax", "2.0.0", "", "module.exports = 2")
+		registry.publish(t, "tax", "1.0.0", `"dependencies":{"rate":"*"},`, "module.exports = require('rate')")
+		registry.publish(t, "unrelated", "1.0.0", "", "")
+		if registry.publish(t, "rate", "1.0.0", "", "module.exports = 1"); i > 0 {
+			registry.publish(t, "rate", "2.0.0", "", "module.exports = 2")
 		}
-		store.late = build == "concurrent"
+		want, warning := "1", ""
+		if store.late = build == "concurrent"; build == "interrupted" {
+			want, warning = "2", "rate 2.0.0 instead of 1.0.0"
+			registry.setFault(func(w http.ResponseWriter, r *http.Request, count int) bool {
+				fails := r.URL.Path == "/tax" && count == 1
+				if fails {
+					w.WriteHeader(http.StatusForbidden)
+				}
+				return fails
+			})
+		}
 		e, got := prepareAndCall(t, store.connect(s), p)
-		if wantWarning(t, e, ""); got != "1" {
-			t.Errorf("the %s build has version %s, want 1", build, got)
+		if wantWarning(t, e, warning); got != want {
+			t.Errorf("the %s build has version %s, want %s", build, got, want)
 		}
-	}
-}
-
-func TestNpmRecordHasNoCredentials(t *testing.T) {
-	for _, c := range []struct{ spec, resolved, want string }{
-		{"^1", "https://me:secret@registry.example/a/-/a-1.tgz", `"node_modules/a":{"version":"1"}`},
-		{"https://files.example/a.tgz", "https://files.example/a.tgz", `"resolved":"https://files.example/a.tgz"`},
-		{"team/a", "git+ssh://git@git.example/team/a.git#abc", "#abc"},
-		{"https://files.example/a.tgz?key=secret", "https://files.example/a.tgz?key=secret", ""},
-		{"team/a", "git+https://secret@git.example/a.git#abc", ""},
-	} {
-		record, err := npmRecord([]byte(`{"packages":{"":{"dependencies":{"a":"` + c.spec + `"}},"node_modules/a":{"version":"1","resolved":"` + c.resolved + `"}}}`))
-		if (err != nil) != (c.want == "") || !strings.Contains(record, c.want) || strings.Contains(record, "secret") {
-			t.Errorf("%s: got the record %s and the error %v", c.resolved, record, err)
+		if exists(os.DirFS(e.Dir), "node_modules/unrelated", "index.js") {
+			t.Errorf("the %s build installed a package that nothing requires", build)
+		}
+		for key, record := range store.records {
+			if i == 0 && string(record) != "node_modules/rate 1.0.0\nnode_modules/tax 1.0.0" {
+				t.Errorf("the record is %q", record)
+			}
+			store.records[key] = append(record, "\nnode_modules/unrelated 1.0.0"...)
 		}
 	}
 }

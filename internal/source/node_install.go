@@ -25,7 +25,7 @@ type nodeInstall struct {
 	project  *nodeProject // nil if there is only a build command to run
 	build    string       // the processor's build command
 	progress func(string)
-	record   string // the lock file from the commit's package record
+	record   string // the commit's package record
 	separate bool   // the environment is only for that record
 }
 
@@ -104,11 +104,8 @@ func (n nodeInstall) shared(ctx context.Context) (string, error) {
 				return err
 			}
 		}
-		if err := n.writeRecord(b, "."); err != nil {
-			return err
-		}
 		n.announce()
-		if err := b.run(ctx, ".", "npm", append(n.project.manager.npmInstall(), "--omit=dev")...); err != nil {
+		if err := n.runInstaller(ctx, b, ".", append(n.project.manager.npmInstall(), "--omit=dev")...); err != nil {
 			return err
 		}
 		return os.MkdirAll(filepath.Join(b.dir, "node_modules"), 0o700) // npm can leave out all optional packages
@@ -202,15 +199,12 @@ func (n nodeInstall) installInCopy(ctx context.Context, b *nodeBuild) error {
 		if err := n.copyCheckout(ctx, b); err != nil {
 			return err
 		}
-		if err := n.writeRecord(b, n.project.root); err != nil {
-			return err
-		}
 		args := manager.install(scripts)
 		if manager.name == "pnpm" && b.apart != nil {
 			// pnpm would otherwise create its store in the copy, which is a mount of its own.
 			args = append(args, "--store-dir", filepath.Join(b.home, "pnpm-store"))
 		}
-		return b.run(ctx, n.project.root, manager.name, args...)
+		return n.runInstaller(ctx, b, n.project.root, args...)
 	}
 	n.announce()
 	if len(n.project.siblings) > 0 {

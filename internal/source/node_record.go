@@ -9,22 +9,32 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// The record of a Node.js project without a lock file is the lock file that npm has written. It omits
-// the registry's URLs, so each node uses its own registry and credentials.
+// The record of a Node.js project without a lock file has a line "FOLDER VERSION" for each package from
+// the registry. It has no URLs, so it cannot contain credentials or make a node install unrelated code.
 
 const npmLockFile = "package-lock.json"
 
-// npmLock is the part of package-lock.json that npm 7 and later need.
+// npmLock is a part of package-lock.json.
 type npmLock struct {
-	Version  int                       `json:"lockfileVersion"`
-	Packages map[string]map[string]any `json:"packages"` // by path
+	Version  int                   `json:"lockfileVersion"`
+	Packages map[string]npmPackage `json:"packages"` // by folder
 }
 
-// privateURL matches a URL with a password, a token or a query.
-var privateURL = regexp.MustCompile(`https?://[^/"]*@|://[^/"]*:[^/"]*@|://[^"]*\?`)
+type npmPackage struct {
+	Name         string            `json:"name,omitempty"` // in a lock file, only an alias has one
+	Version      string            `json:"version"`
+	Resolved     string            `json:"resolved,omitempty"`
+	InBundle     bool              `json:"inBundle,omitempty"`
+	Dependencies map[string]string `json:"dependencies,omitempty"`
+	Optional     map[string]string `json:"optionalDependencies,omitempty"`
+}
+
+// npmRecordLine captures a package's folder and version.
+var npmRecordLine = regexp.MustCompile(`(?m)^((?:[@\w][\w.-]*/)*node_modules/(?:@[\w.-]+/)?\w[\w.-]*) (\d+\.\d+\.\d+[\w.+-]*)$`)
 
 // recorded installs the project with the commit's recorded versions. It returns the environment's
 // directory, and whether that has a copy of the checkout.
@@ -64,84 +74,97 @@ func (n nodeInstall) recorded(ctx context.Context) (dir string, copied bool, err
 }
 
 func (n nodeInstall) readRecord(dir string, copied bool) (string, error) {
-	root, err := os.OpenRoot(dir)
-	if err != nil {
-		return "", err
-	}
-	defer root.Close()
 	file := npmLockFile
 	if copied {
 		file = path.Join("checkout", n.project.root, file)
 	}
-	const maxLock = 32 << 20
-	if info, err := root.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > maxLock {
+	var lock npmLock
+	if readBuiltJSON(dir, file, &lock) != nil {
 		return "", errors.New("npm wrote no usable lock file")
+	}
+	var lines []string
+	for folder, p := range lock.Packages {
+		registry := p.Name == "" && !p.InBundle && (p.Resolved == "" || strings.HasPrefix(p.Resolved, "http"))
+		if line := folder + " " + p.Version; registry && npmRecordLine.MatchString(line) {
+			lines = append(lines, line)
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n"), nil
+}
+
+// readBuiltJSON decodes a file that a build has written below a directory.
+func readBuiltJSON(dir, file string, into any) error {
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	const limit = 32 << 20
+	if info, err := root.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > limit {
+		return fmt.Errorf("%s is missing or too large", file)
 	}
 	text, err := root.ReadFile(file)
 	if err != nil {
-		return "", err
+		return err
 	}
-	return npmRecord(text)
+	return json.Unmarshal(text, into)
 }
 
-// writeRecord writes the recorded lock file, if there is one, into a folder of a build.
-func (n nodeInstall) writeRecord(b *nodeBuild, folder string) error {
+// runInstaller runs the package manager in a folder of a build, with the recorded versions if there are any.
+func (n nodeInstall) runInstaller(ctx context.Context, b *nodeBuild, folder string, args ...string) error {
 	if n.record == "" {
-		return nil
+		return b.run(ctx, folder, n.project.manager.name, args...)
 	}
-	return writeIn(b.dir, path.Join(folder, npmLockFile), n.record)
+	text, err := json.Marshal(lockOfRecord(n.record))
+	if err != nil {
+		return err
+	}
+	if err := writeIn(b.dir, path.Join(folder, npmLockFile), string(text)); err != nil {
+		return err
+	}
+	if err := b.run(ctx, folder, "npm", append(args, "--lockfile-version=3")...); err != nil {
+		return err
+	}
+	return checkNpmMetadata(b.dir, folder)
 }
 
-// npmRecord converts a lock file to a record.
-func npmRecord(text []byte) (string, error) {
+// lockOfRecord returns a lock file of version 1, for which npm reads each package's metadata from the
+// registry. npm does that only below the root's node_modules.
+func lockOfRecord(record string) npmLock {
+	lock := npmLock{Version: 1, Packages: map[string]npmPackage{}}
+	for _, line := range npmRecordLine.FindAllStringSubmatch(record, -1) {
+		parent := strings.TrimSuffix(line[1][:strings.LastIndex(line[1], "node_modules/")], "/")
+		if _, known := lock.Packages[parent]; known || parent == "" {
+			lock.Packages[line[1]] = npmPackage{Version: line[2]}
+		}
+	}
+	return lock
+}
+
+// checkNpmMetadata returns an error if npm could not read a package's metadata. npm only warns about
+// that, and installs the package without its dependencies.
+func checkNpmMetadata(dir, root string) error {
 	var lock npmLock
-	if err := json.Unmarshal(text, &lock); err != nil {
-		return "", fmt.Errorf("cannot read npm's lock file: %w", err)
+	if err := readBuiltJSON(dir, path.Join(root, npmLockFile), &lock); err != nil {
+		return err
 	}
-	lock.Version = 3
-	specs := lock.specifiers()
-	for _, entry := range lock.Packages {
-		// A dependency on a URL also appears in the package that requires it.
-		if url, _ := entry["resolved"].(string); isHTTP(url) && !specs[url] {
-			delete(entry, "resolved")
+	for folder, locked := range lock.Packages {
+		if !strings.HasPrefix(folder, "node_modules/") || locked.Version == "" || len(locked.Dependencies)+len(locked.Optional) > 0 {
+			continue
 		}
-		for _, unused := range []string{"funding", "deprecated", "license"} {
-			delete(entry, unused)
+		var installed npmPackage
+		if readBuiltJSON(dir, path.Join(root, folder, manifestFile), &installed) == nil && len(installed.Dependencies)+len(installed.Optional) > 0 {
+			return fmt.Errorf("npm did not install the dependencies of %s", installed.Name)
 		}
 	}
-	record, err := json.Marshal(lock)
-	if privateURL.Match(record) {
-		return "", errors.New("the URL of a dependency may contain credentials; commit a lock file")
-	}
-	return string(record), err
-}
-
-func isHTTP(url string) bool {
-	return strings.HasPrefix(url, "https://") || strings.HasPrefix(url, "http://")
-}
-
-// specifiers returns the version ranges and URLs of all dependencies.
-func (l npmLock) specifiers() map[string]bool {
-	all := map[string]bool{}
-	for _, entry := range l.Packages {
-		for _, kind := range []string{"dependencies", "devDependencies", "optionalDependencies"} {
-			specs, _ := entry[kind].(map[string]any)
-			for _, spec := range specs {
-				all[fmt.Sprint(spec)] = true
-			}
-		}
-	}
-	return all
+	return nil
 }
 
 func npmVersions(record string) map[string]string {
-	var lock npmLock
-	_ = json.Unmarshal([]byte(record), &lock) // an empty record has no versions
 	versions := map[string]string{}
-	for folder, entry := range lock.Packages {
-		if strings.Contains(folder, "node_modules/") {
-			versions[strings.TrimPrefix(folder, "node_modules/")], _ = entry["version"].(string)
-		}
+	for _, line := range npmRecordLine.FindAllStringSubmatch(record, -1) {
+		versions[strings.TrimPrefix(line[1], "node_modules/")] = line[2]
 	}
 	return versions
 }
