@@ -360,7 +360,7 @@ func (a *agent) prepare(now *Assignments) map[string]*job {
 			jobs[d.Deployment.Id] = j
 			continue
 		}
-		e := a.builds.want(d.Processor, true)
+		e := a.builds.wantServing(d.Processor, true)
 		wanted[e.key] = true
 		if d.Next != nil {
 			wanted[a.builds.wantTried(d.Next).key] = true
@@ -374,7 +374,7 @@ func (a *agent) prepare(now *Assignments) map[string]*job {
 		if o.GetProcessor().GetBuiltinEcho() {
 			continue
 		}
-		e := a.builds.want(o, false)
+		e := a.builds.wantServing(o, false)
 		if wanted[e.key] = true; e.ready {
 			j := jobOf(o)
 			j.spare, j.environment, j.warm = true, e.environment, e.keptWorker(j)

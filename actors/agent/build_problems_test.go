@@ -36,3 +36,18 @@ func TestUpgradeRecordsThePackagesOfExistingEnvironments(t *testing.T) {
 		}
 	})
 }
+
+func TestFailedTrialIsRetriedOnceItsCommitServes(t *testing.T) {
+	inWorld(t, 1, 1, func(t *testing.T, w *world) {
+		builds := w.builds[lead1]
+		builds.set(func() { builds.fail = errors.New("no index") })
+		w.agents[lead1].Assign(Assignments{Assignments: []Assignment{{Processor: w.processor("c1"), Next: w.processor("c2"), Deployment: w.deployment(lead1, 1)}}})
+		w.until("the trial fails", time.Second, func() bool {
+			all := lastReport(w).Deployments
+			return len(all) == 1 && all[0].NextStatus == "failed"
+		})
+		builds.set(func() { builds.fail = nil })
+		w.place("c2", map[messages.NodeID]int32{lead1: 1})
+		w.until("the commit runs", time.Minute, reports(w, "running", 1))
+	})
+}

@@ -117,6 +117,17 @@ func (b *builder) want(o *messages.Object, own bool) *environment {
 	return e
 }
 
+// wantServing is want for the code that serves. If its trial failed here but passed on another node, the
+// build is retried from now on.
+func (b *builder) wantServing(o *messages.Object, own bool) *environment {
+	e := b.want(o, own)
+	if e.tried && e.failed > 0 && !e.building && e.notAgain == nil && !slices.Contains(b.queue, e) {
+		e.tried = false
+		e.notAgain = b.system.TellAfter(rebuildPause(e.failed), b.agent, &rebuild{b, e})
+	}
+	return e
+}
+
 // wantTried asks for an environment with which a worker has been seen to start.
 func (b *builder) wantTried(o *messages.Object) *environment {
 	e := b.want(o, true)
