@@ -228,7 +228,7 @@ func foreignImports(r map[string][]string, p pkg) (wrong []string) {
 
 // subjects are the packages of a partition that hold its commands. They stand on
 // stores, each of which knows how one thing is kept, and none of the commands.
-var subjects = []string{"requests", "apply", "values", "retention", "plugs", "calls", "gates", "queues", "schedules", "slots", "letters", "durable", "workflows", "sinks", "sources"}
+var subjects = []string{"requests", "apply", "values", "retention", "plugs", "calls", "gates", "queues", "schedules", "slots", "letters", "durable", "workflows", "sinks", "sources", "storedcode"}
 
 func TestStoresOfAPartitionKnowNoCommands(t *testing.T) {
 	for _, p := range list(t, "./internal/partition/...") {
