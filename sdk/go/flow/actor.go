@@ -13,11 +13,13 @@ const maxEntry = 64 << 10 // bytes of a map's value
 
 // An actor collects what a method changes, whether it is durable or not.
 type actor struct {
-	id, class string
-	app       app
-	state     state
-	changes   changes
-	err       error // the first mistake, which fails the method even if it returns nil
+	id, class  string
+	app        app
+	function   *function
+	atDeletion raw // the state when the method called DeleteState
+	state      state
+	changes    changes
+	err        error // the first mistake, which fails the method even if it returns nil
 }
 
 func loadActor(blobs blobStore, functions app, f *function, c *callContext) (*actor, error) {
@@ -27,7 +29,7 @@ func loadActor(blobs blobStore, functions app, f *function, c *callContext) (*ac
 		}
 	}
 	s, err := loadState(blobs, f.state, c.State, c.Kind != kindMethod)
-	return &actor{id: c.ActorID, class: classOf(f.name), app: functions, state: s}, err
+	return &actor{id: c.ActorID, class: classOf(f.name), app: functions, function: f, state: s}, err
 }
 
 func hasField(t reflect.Type, name string) bool {
@@ -57,7 +59,10 @@ func repeated(interval time.Duration) reminder {
 	return reminder{After: milliseconds(interval), Every: milliseconds(interval)}
 }
 
-func (a *actor) deleteState() { a.changes.DeleteState, a.changes.Reminders = true, nil }
+func (a *actor) deleteState() {
+	a.changes.DeleteState, a.changes.Reminders = true, nil
+	a.atDeletion, _ = marshal(a.state.value) // it is needed only for a warning
+}
 
 func (a *actor) notify(running *attempt, v any) {
 	text, err := encode(inlineBlobs{noBlobs{running}}, "the notification", v, maxStored)
@@ -69,6 +74,9 @@ func (a *actor) notify(running *attempt, v any) {
 // commit completes the changes of a method that has succeeded.
 func (a *actor) commit(blobs blobStore) (err error) {
 	c := &a.changes
+	if c.DeleteState {
+		a.checkDeletion(blobs)
+	}
 	if a.err != nil || c.DeleteState {
 		c.Maps, c.Notifications = nil, nil
 		return a.err
@@ -82,7 +90,10 @@ func (a *actor) commit(blobs blobStore) (err error) {
 	if count > maxItems || size > maxStored {
 		return rejectf(ErrBadResult, "the method made %d map writes and notifications with %d bytes (limit %d with %d bytes)", count, size, maxItems, maxStored)
 	}
-	if c.State, err = a.state.changed(blobs); c.State != nil || count == 0 {
+	if c.State, err = a.state.changed(blobs); c.State != nil && err == nil {
+		a.checkRepeats(blobs, a.function)
+	}
+	if c.State != nil || count == 0 {
 		return err
 	}
 	// Maps and notifications belong to a stored state, and a write to a map must change its tag.

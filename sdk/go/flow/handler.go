@@ -3,6 +3,7 @@ package flow
 import (
 	"context"
 	"reflect"
+	"sync/atomic"
 
 	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
@@ -71,6 +72,7 @@ type function struct {
 	options        []Option
 	in, out, state reflect.Type   // state is nil unless it is a method
 	fields         []schema.Field // of a struct input
+	writes         atomic.Uint64  // the calls that have changed a state
 	// run takes a context, a *Tx or a *Durable. The state, the input and the result are pointers.
 	run func(with, state, in any) (any, error)
 }

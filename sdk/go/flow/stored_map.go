@@ -3,6 +3,7 @@ package flow
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"iter"
 	"maps"
 	"reflect"
@@ -21,6 +22,9 @@ const maxPage = 1000
 // K is a string, an integer, or an array or struct of those, which sorts by its elements in order. A
 // value can have 64 KiB of JSON. As in a Go map, changing what a fetched pointer, slice or map refers
 // to changes the entry. Any error of these operations also fails the method.
+//
+// A method that is not [ReadOnly] keeps such values in memory until it returns. Other fetched values
+// are dropped after a few megabytes.
 type StoredMap[K comparable, V any] string
 
 // Uses declares the types of one of an actor's maps, so that "flowcli check" can test the stored entries.
@@ -82,6 +86,12 @@ func (m StoredMap[K, V]) write(tx *Tx, key K, value any) {
 		err = rejectf(ErrBadResult, "the new entry of %s would be lost, because DeleteState takes effect when the method returns; submit another call that sets it", string(m))
 	}
 	if tx.actor.fail(err) == nil {
+		if open.swept && value != nil && open.entries[string(k.text)] == nil {
+			// The method may have fetched the entry, whose undeclared members it must keep. An unreadable one is replaced.
+			if _, _, err := m.read(tx, open, object{"key": k.text}); !errors.Is(err, ErrBadValue) {
+				tx.actor.err = cmp.Or(tx.actor.err, err)
+			}
+		}
 		e := cmp.Or(open.entries[string(k.text)], &mapEntry{mapKey: k, key: key})
 		e.value, e.written, open.entries[string(k.text)] = value, true, e
 	}
@@ -134,6 +144,7 @@ func (m StoredMap[K, V]) scan(tx *Tx, r Range[K], visit func(*mapEntry) bool) er
 			n, query["after"] = slices.Index(pending, page[len(page)-1])+1, page[len(page)-1].text
 		}
 		for _, e := range pending[:n] {
+			e = cmp.Or(open.entries[string(e.text)], e) // a sweep may have dropped it before the loop set it
 			if e.value != nil && !visit(e) {
 				return nil
 			}
@@ -153,6 +164,8 @@ type mapInfo struct {
 type openMap struct {
 	declared reflect.Type
 	entries  map[string]*mapEntry
+	fetched  int  // bytes since the last sweep
+	swept    bool // a sweep has dropped an entry
 }
 
 type mapEntry struct {
@@ -169,7 +182,7 @@ func (m StoredMap[K, V]) open(tx *Tx, key K) (*openMap, mapKey, error) {
 		if bytes.Contains(state.stored, []byte(m)) && unmarshal(state.stored, &members) == nil && members[string(m)] != nil || hasField(reflect.TypeOf(state.value), string(m)) {
 			return nil, mapKey{}, rejectf(ErrBadValue, "%s is a member of the actor's state, so it cannot be a stored map; give the map a new name", string(m))
 		}
-		if open = (&openMap{reflect.TypeOf(m), map[string]*mapEntry{}}); tx.maps == nil {
+		if open = (&openMap{declared: reflect.TypeOf(m), entries: map[string]*mapEntry{}}); tx.maps == nil {
 			tx.maps = map[string]*openMap{}
 		}
 		tx.maps[string(m)] = open
@@ -183,6 +196,7 @@ func (m StoredMap[K, V]) open(tx *Tx, key K) (*openMap, mapKey, error) {
 
 // read fetches a page of stored entries. Those that the method has used keep their values.
 func (m StoredMap[K, V]) read(tx *Tx, open *openMap, query object) (entries []*mapEntry, more bool, err error) {
+	open.sweep(tx.attempt.context.Kind == kindReadOnly)
 	page, err := tx.attempt.readMap(string(m), query)
 	for _, pair := range page.Entries {
 		key, err := decodeKey[K](pair[0])
@@ -196,6 +210,7 @@ func (m StoredMap[K, V]) read(tx *Tx, open *openMap, query object) (entries []*m
 			if err := decode(inlineBlobs{}, m.place(k.text), e.stored, e.value); err != nil {
 				return nil, false, err
 			}
+			open.fetched += entryBytes + len(e.stored)
 			e.loaded, _ = marshal(e.value) // the commit reports an error
 			open.entries[string(k.text)] = e
 		}

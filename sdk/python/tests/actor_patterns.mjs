@@ -211,6 +211,14 @@ export class Converted {
   get() { return [this._seat === this.seat, !("absent" in this.seat) && this.seat.list.pop() === null && ++this.seat.n === 2]; }
 }
 /** @actor */
+export class Versions {
+  save() { this.saved = this.current = this._current = { n: 0 }; }
+  edit() {
+    this._current.n++;
+    return [this.current.n, this.saved.n];
+  }
+}
+/** @actor */
 export class Client {
   headers = {};
   _client = { headers: this.headers };

@@ -479,6 +479,16 @@ class Converted:
 
 
 @actor
+class Versions:
+    def save(self):
+        self.current = self.saved = self._current = {"n": 0}
+
+    def edit(self):
+        self._current["n"] += 1
+        return [self.current["n"], self.saved["n"]]
+
+
+@actor
 class Client:
     def __init__(self):
         self.headers = {}

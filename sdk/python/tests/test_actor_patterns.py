@@ -73,6 +73,9 @@ class AnyLanguage:
     def test_a_kept_object_has_the_values_that_a_new_instance_would_load(self) -> None:
         self.assertEqual(self.run_actor("Converted", [["put"], ["get"]], False)[0], [None, [True, True]])
 
+    def test_an_object_that_occurs_twice_is_copied_as_in_a_new_instance(self) -> None:
+        self.assertEqual(self.run_actor("Versions", [["save"], ["edit"]], False)[0], [None, [1, 0]])
+
     def test_a_private_client_can_change_what_the_constructor_gave_it(self) -> None:
         results, told = self.run_actor("Client", [["fetch"]] * 2, False)
         self.assertEqual(results, [[{"requests": 1}, {}], [{"requests": 2}, {}]])
@@ -227,6 +230,10 @@ class InNodeJS(AnyLanguage, Deployed):
 
     def run_plain(self, name: str, calls: list[list[Any]]) -> list[Any]:
         return Socket("actor_patterns.plain")(name, calls)
+
+    def test_a_deployment_warns_about_an_inherited_collection(self) -> None:
+        output = self.spawn_output("mapped.mjs", "/** @actor */\nexport class Wallet extends Map { add() {} }\n")
+        self.assertIn("Wallet inherits from Map is not stored", output)
 
     def test_a_failure_in_unawaited_map_work_commits_nothing(self) -> None:
         payroll = Actor("actor_patterns.Payroll", 1)

@@ -1,0 +1,98 @@
+package flow
+
+import (
+	"bytes"
+	"encoding"
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+)
+
+// To limit its cost, a worker looks for repeated values in a method's first calls, and then in a sample.
+const inspectedCalls, inspectionInterval = 16, 256
+
+// checkDeletion warns if a method has changed the state after DeleteState, unless it has only cleared fields.
+func (a *actor) checkDeletion(blobs blobStore) {
+	t := reflect.TypeOf(a.state.value).Elem()
+	after, _ := marshal(a.state.value) // the state is deleted, so it need not be valid
+	zero, _ := marshal(reflect.New(t).Interface())
+	before, now, cleared, _ := decodeAll[map[string]raw]('{', a.atDeletion, after, zero)
+	for _, name := range slices.Sorted(maps.Keys(now)) {
+		if text := now[name]; !bytes.Equal(text, before[name]) && !bytes.Equal(text, cleared[name]) && string(text) != "{}" && string(text) != "[]" {
+			if !hasField(t, name) {
+				name = "*" // the key of a map is data
+			}
+			blobs.warn("the actor's state", "a change to "+t.Name()+"."+name+" is not stored, because DeleteState takes effect when the method returns; submit another call that makes the change")
+		}
+	}
+}
+
+// checkRepeats warns if two parts of a state share a value, which JSON stores twice.
+func (a *actor) checkRepeats(blobs blobStore, f *function) {
+	if n := f.writes.Add(1); n > inspectedCalls && n%inspectionInterval != 0 {
+		return
+	}
+	if field := (referenceSet{}).repeated(reflect.ValueOf(a.state.value), f.state.Name()); field != "" {
+		blobs.warn("the actor's state", field+" refers to a value that occurs twice, and the next method gets separate copies; store a key or a copy instead")
+	}
+}
+
+type referenceSet map[reference]bool
+
+type reference struct {
+	address uintptr
+	target  reflect.Type
+}
+
+// repeated adds the structs, maps and slices in a value, and returns the field of one that the set already has.
+func (s referenceSet) repeated(v reflect.Value, field string) (found string) {
+	if !v.IsValid() || v.Type().Size() == 0 || encodesItself(v.Type()) {
+		return ""
+	}
+	visit := func(inner reflect.Value, name string) {
+		if found == "" {
+			found = s.repeated(inner, name)
+		}
+	}
+	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		visit(v.Elem(), field)
+	case reflect.Struct:
+		if v.CanAddr() && !s.add(v.Addr()) {
+			return field
+		}
+		for i := range v.NumField() {
+			if f := v.Type().Field(i); (f.IsExported() || f.Anonymous) && f.Tag.Get("json") != "-" {
+				visit(v.Field(i), v.Type().Name()+"."+f.Name)
+			}
+		}
+	case reflect.Map:
+		if !v.IsNil() && !s.add(v) {
+			return field
+		}
+		for _, inner := range v.Seq2() {
+			visit(inner, field)
+		}
+	case reflect.Slice, reflect.Array:
+		if v.Kind() == reflect.Slice && v.Len() > 0 && !s.add(v) {
+			return field
+		}
+		for i := 0; i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
+			visit(v.Index(i), field)
+		}
+	default:
+	}
+	return found
+}
+
+func (s referenceSet) add(v reflect.Value) (isNew bool) {
+	r := reference{v.Pointer(), v.Type()}
+	isNew, s[r] = !s[r], true
+	return isNew
+}
+
+func encodesItself(t reflect.Type) bool {
+	p := reflect.PointerTo(t)
+	return p.Implements(reflect.TypeFor[json.Marshaler]()) || p.Implements(reflect.TypeFor[encoding.TextMarshaler]())
+}
