@@ -377,7 +377,7 @@ function noteUnserved(actor, node, defined, depth = 0) {
   const base = depth < 9 && classOf(node.superClass, defined, node);
   const name = node.superClass && text.slice(node.superClass.start, node.superClass.end).split('\n')[0];
   if (base) noteUnserved(actor, base.value, defined, depth + 1);
-  else if (/^(Map|Set|WeakMap|WeakSet|Date)$/.test(name)) unserved.push(`line ${node.superClass.loc.start.line}: the data that ${actor} inherits from ${name} is not stored; keep it in a public property`);
+  else if (/^(Map|Set|WeakMap|WeakSet|Date)$/.test(name)) unserved.push(`line ${node.superClass.loc.start.line}: warning: the data that ${actor} inherits from ${name} is not stored; keep it in a public property`);
   else if (name && !/\b(EventEmitter|EventTarget|Object)$/.test(name))
     note(node.superClass.start, `the methods that it inherits from ${name}, which is not a class in this file; to serve one, override it and call super`);
 }

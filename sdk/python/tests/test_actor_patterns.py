@@ -47,7 +47,7 @@ class AnyLanguage:
 
     def test_results_agree_or_the_attribute_is_named(self) -> None:
         rng = random.Random(107)
-        for name in [*self.agreeing.split(), *self.reported]:
+        for name in dict.fromkeys([*self.agreeing.split(), *self.reported]):
             calls = [["bump"], *rng.sample([["bump"], ["bump"], ["get"]], 3), ["get"]]
             with self.subTest(name):
                 plain = self.run_plain(name, calls)

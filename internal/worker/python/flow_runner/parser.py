@@ -472,7 +472,7 @@ def copied_tables(data: bytes) -> list:
     defined, declarations = parse(data, Declarations)
     tables = {name for name, value in assignments(ast.parse(data).body).items() if is_mutable(value)}
     actors = [node for node, _ in defined if isinstance(node, ast.ClassDef) and "actor" in declarations.decorators(node)]
-    message = "each actor gets a copy of %s.%s if it fits in the state; to share the module's value, declare the attribute as a ClassVar"
+    message = "warning: each actor gets a copy of %s.%s if it fits in the state; to share the module's value, declare the attribute as a ClassVar"
     return [message % (node.name, name) for node in actors for name, value in assignments(node.body).items()
             if name[:1] != "_" and isinstance(value, ast.Name) and value.id in tables]
 
