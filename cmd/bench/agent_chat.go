@@ -19,7 +19,7 @@ func agentChat(ctx context.Context, o options, _ string, r *Report) error {
 	python.Stderr = os.Stderr
 	out, err := python.Output()
 	if err != nil {
-		return fmt.Errorf("%s needs `make python-env release-env`: %w", agentChatName, err)
+		return fmt.Errorf("%s needs `make python-env`: %w", agentChatName, err)
 	}
 	var current, released float64
 	if _, err := fmt.Sscan(string(out), &current, &released); err != nil {

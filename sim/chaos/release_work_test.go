@@ -25,6 +25,7 @@ type releasedWork struct {
 	BlobSHA256      string
 	GeneratorCall   string // kept.count(3)
 	Conversation    string // typed.chat(), which has had one message; empty if the data lacks the module typed
+	TypedStep       string // waits for the event count after a step that returned a Decimal; empty if the data lacks the module third
 }
 
 // continuesWork checks the work that a work.json file lists. The actor kept.Cart "ada" must also
@@ -55,6 +56,18 @@ func (l *lab) continuesWork(file string) {
 		l.wantConversationToContinue(work.Conversation)
 		l.wantNamedSchedule()
 	}
+	if work.TypedStep != "" {
+		l.wantMapAndTypedStep(work.TypedStep)
+	}
+}
+
+func (l *lab) wantMapAndTypedStep(id string) {
+	l.gives("third.Board.top", `["weekly"]`, `"[((31, 'ada'), Decimal('1.10')), ((12, 'bob'), Decimal('1.10'))]"`)
+	if got := l.cli("actor", "watch", "third.Board", "weekly", "--offset", "0", "--count", "2"); !strings.Contains(got, `["bob",12]`) {
+		l.t.Errorf("the stored notifications are %s", got)
+	}
+	l.cli("workflow", "answer", id, "count", "3")
+	l.wantText("the result after a typed step", l.ended(id, "finished").GetResult(), `"3.30"`)
 }
 
 func (l *lab) wantConversationToContinue(id string) {

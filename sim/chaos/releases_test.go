@@ -31,6 +31,7 @@ var release = flag.String("release", "", "keep the data of TestReleasedDataOpenW
 var workFiles = map[string]string{
 	"4327f9fa": releases + "/4327f9fa/work.json",
 	"a032240c": releases + "/a032240c/work.json",
+	"70460e4d": releases + "/70460e4d/work.json",
 }
 
 // heldSocket belongs to the stopped processor idle, so its calls stay queued.

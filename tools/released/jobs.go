@@ -20,11 +20,12 @@ var quickJobs = []string{
 }
 
 // manualTests matches the release's Go tests that follow its manual or run its TypeScript programs.
-const manualTests = `Works?AsShown|TestTutorial|TestTypeScript`
+const manualTests = `Works?AsShown|TestTutorial|TestTheGoGuide|TestTypeScript`
 
 // scripts has the bash script for each kind of job. It runs in the checkout $TREE, with the job's name in $1.
 var scripts = map[string]string{
-	"go":         `cd sim/chaos; ../../bin/chaos.test -test.short -test.v -test.run "^$1$"`,
+	"go":         `cd sim/features; ../../bin/features.test -test.short -test.v -test.run "^$1$"`,
+	"module":     `cd "$1"; FLOW_BIN=$TREE/bin go test -short -v -count=1 ./...`,
 	"typescript": `node --test --test-reporter=tap "sdk/typescript/tests/$1"`,
 	"pytest":     `cd "$1"; PYTHONPATH=$TREE/sdk/python "$TREE/bin/env/python/bin/python3" -m pytest -q -rsfE -p no:cacheprovider -p elasticcode._pytest .`,
 	"python": `
@@ -35,8 +36,9 @@ var scripts = map[string]string{
 
 // allJobs returns the names of the jobs, as CLIENT/KIND/NAME.
 func allJobs() ([]string, error) {
-	programs := []string{"pytest/sdk/python/tests/agent_tests", "pytest/examples/prices", "pytest/examples/support", "typescript/client.cjs"}
-	tests, err := exec.Command(trees+"/old/bin/chaos.test", "-test.list", manualTests).Output()
+	programs := []string{"pytest/sdk/python/tests/agent_tests", "pytest/examples/chat", "pytest/examples/prices", "pytest/examples/support",
+		"module/examples/orders", "typescript/client.cjs"}
+	tests, err := exec.Command(trees+"/old/bin/features.test", "-test.list", manualTests).Output()
 	if err != nil {
 		return nil, fmt.Errorf("list the release's tests: %w", err)
 	}

@@ -4,7 +4,7 @@
 set -euo pipefail
 root=$PWD release=$PWD/bin/env/release trees=$PWD/bin/released-trees
 objects=$(realpath "$(git rev-parse --git-path objects)")
-programs=(README.md docs examples sdk/python/tests sdk/typescript/tests sim/chaos/testdata)
+programs=(README.md docs examples sdk/python/tests sdk/typescript/tests sim/{chaos,features}/testdata)
 
 rm -rf "$trees"
 mkdir -p "$trees"/{old,new}/bin
@@ -20,11 +20,7 @@ for tree in "$trees"/{old,new}; do
   git init -q
   echo "$objects" >.git/objects/info/alternates
   ln "$root/bin/node" bin/
-  ln -s "$release/bin/chaos.test" "$root/bin/env" bin/
-  # The release's tests look for their packages here.
-  ln -s env/basic bin/celery
-  ln -s env/basic bin/pytest
-  ln -s env/python bin/data
+  ln -s "$release/bin/features.test" "$root/bin/env" bin/
   ln -s "$root/sdk/typescript/node_modules" sdk/typescript/
   python3 -m compileall -q sdk/python/elasticcode
 done

@@ -39,10 +39,10 @@ var setup = []stage{
 		release=$(cat sim/chaos/testdata/releases/LATEST)
 		git cat-file -e "$release^{commit}" || { echo 'this needs the full history: run git fetch --unshallow'; exit 1; }
 		mkdir "$1"; git archive "$release" | tar -xC "$1"; cd "$1"
-		sed -i 's/FeatureLevel == messages.FeatureLevel/FeatureLevel >= messages.FeatureLevel/' sim/chaos/*_test.go
+		sed -i 's/FeatureLevel == messages.FeatureLevel/FeatureLevel >= messages.FeatureLevel/' sim/features/*_test.go
 		export GOGC=400
 		go build -ldflags "-s -w -X github.com/elasticcode/flow/messages.Version=$release" -o bin/ ./cmd/node ./cmd/flowcli
-		` + goTest + ` -c -tags e2e,grpcnotrace -o bin/ ./sim/chaos`},
+		` + goTest + ` -c -tags e2e,grpcnotrace -o bin/ ./sim/features`},
 	{name: "released-build", after: []string{"release-env", "basic-env", "python-env", "npm"},
 		script: `go build -C tools -o ../bin/ ./released; bash tools/released/trees.sh`},
 

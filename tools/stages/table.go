@@ -68,7 +68,7 @@ var stages = []stage{
 		each: matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000; ` + unittest("python3")},
 	{name: "data", suite: check, about: "arrays and tables", after: []string{"binaries", "python-env"},
 		each: `cd sdk/python/tests; ls data_tests/test_*.py`, script: `[ "$SHORT" ] || export FLOW_VALUES=2000; ` + unittest(fullPython)},
-	{name: "interpreters", suite: check, about: "annotations and edition 3 on the oldest and the newest Python", after: []string{"binaries", "interpreters-env", "release-env"},
+	{name: "interpreters", suite: check, about: "annotations and edition 3 on the oldest and the newest Python", after: []string{"binaries", "interpreters-env"},
 		each: `echo oldest newest`, script: `cd sdk/python/tests; FLOW_TEST_RELEASE=1 "$ROOT/bin/env/interpreters/$1/bin/python3" -m unittest -v test_edition3`},
 	{name: "typing", suite: check, about: "mypy and pyright on correct and wrong uses of the Python package", after: []string{"python-env"}, programs: []string{"node"},
 		each: `echo typing_tests/test_checkers.py`, script: unittest(fullPython)},
@@ -111,7 +111,7 @@ var stages = []stage{
 	{name: "sim-planted", suite: long, about: "the simulator finds planted bugs", heavy: true, after: []string{"binaries", "wasm"}, script: `
 		make -s bin/plants.wasm
 		` + goTest + ` -count=1 -tags e2e,grpcnotrace ./internal/fault/plant
-		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early,stall-ignored`},
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early,stall-ignored,old-version-takes-over`},
 }
 
 // These are the parts that several scripts share.

@@ -166,8 +166,10 @@ class OnANode(StepsAndEvents, Deployment):
             basket = Socket("exact_shop.basket").enqueue()
             print(Socket(double)(Gift(Decimal("1.10"), "a")), basket.ask("add", {"price": Decimal(1), "tags": {"a"}}).get())
         """
-        environment = {**os.environ, "FLOW_API": self.node.address, "PYTHONPATH": str(ROOT / "bin/env/release/sdk/python")}
-        printed = subprocess.check_output([sys.executable, "-BSc", textwrap.dedent(program)], cwd=self.directory, env=environment, text=True)
+        with tempfile.TemporaryDirectory() as released:
+            subprocess.run(["git", "archive", "-o", f"{released}/package.zip", "a032240c:sdk/python", "elasticcode"], cwd=ROOT, check=True)
+            environment = {**os.environ, "FLOW_API": self.node.address, "PYTHONPATH": f"{released}/package.zip"}
+            printed = subprocess.check_output([sys.executable, "-BSc", textwrap.dedent(program)], cwd=self.directory, env=environment, text=True)
         self.assertEqual(printed, "('Gift', Decimal('2.20')) [{'price': '1'}]\n")
 
 

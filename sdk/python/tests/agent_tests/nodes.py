@@ -64,12 +64,12 @@ class Nodes(_node.Node):
 
 
 @contextlib.contextmanager
-def running(directory, count=1, program=BIN / "node"):
+def running(directory, count=1, program=BIN / "node", flags=()):
     """Starts a network, which Socket and Result use."""
     nodes = Nodes(directory, program)
     with contextlib.ExitStack() as undo:
         undo.callback(lambda: [nodes.kill(name) for name in list(nodes._processes)])
-        first = nodes.add("n1")
+        first = nodes.add("n1", *flags)
         for number in range(2, count + 1):
             nodes.add(f"n{number}", f"--join=127.0.0.1:{first + 2}")
         nodes.network = _client.Network(nodes.address, anonymous=True)

@@ -1,4 +1,4 @@
-"""Agents that were suspended on release a032240c finish with this release's adapters."""
+"""Agents that were suspended on the last release, with the replay rules of feature level 10, finish with this release's adapters."""
 
 import contextlib
 import shutil
@@ -17,13 +17,13 @@ APPROVAL = "approve:call_stock"
 def finish_upgrade(nodes: Nodes) -> bool:
     with contextlib.suppress(FlowError):  # until the node has reported its new version
         nodes.flowcli("upgrade", "finish", "--yes")
-    return int(nodes.network.ask("Objects/GetNetwork", {}, patience=WAIT)["featureLevel"]) >= 11
+    return int(nodes.network.ask("Objects/GetNetwork", {}, patience=WAIT)["featureLevel"]) >= 12
 
 
 def test_suspended_agents_finish(tmp_path: Path, server: ModelServer) -> None:
     project = shutil.copytree(Path(__file__).with_name("programs"), tmp_path / "project")
     (project / "pyproject.toml").write_text("[tool.elasticcode]\n")
-    with running(tmp_path, program=ROOT / "bin/env/release/bin/node") as nodes:
+    with running(tmp_path, program=ROOT / "bin/env/release/bin/node", flags=["--feature-level=10"]) as nodes:
         nodes.spawn("suspended", "-w", "1", "--call-cpus", "0.01", directory=project)
         waiting = {}
         for framework in ("openai", "pydantic"):
@@ -32,6 +32,7 @@ def test_suspended_agents_finish(tmp_path: Path, server: ModelServer) -> None:
             waiting[framework].wait_for(APPROVAL, WAIT)
         nodes.kill("n1")
         nodes.program = BIN / "node"
+        nodes._commands["n1"].remove("--feature-level=10")
         nodes.start("n1")
         until(lambda: finish_upgrade(nodes))
         for framework, call in waiting.items():

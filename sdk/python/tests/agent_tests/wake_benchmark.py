@@ -4,7 +4,9 @@
 """
 
 import runpy
+import subprocess
 import sys
+import tempfile
 import time
 from pathlib import Path
 from unittest import mock
@@ -18,8 +20,8 @@ from elasticcode import Socket, testing  # noqa: E402
 from elasticcode._testing import _turns  # noqa: E402
 
 
-def wake(checkout: Path, messages: int) -> float:
-    module = runpy.run_path(str(checkout / "examples/support/support.py"))
+def wake(program: Path, messages: int) -> float:
+    module = runpy.run_path(str(program))
     with mock.patch.object(_turns, "CheckedExecution", Journaled), testing.local({"chat": module["chat"]}) as here:
         chat = Socket("chat").submit()
         for _ in range(messages):
@@ -31,4 +33,7 @@ def wake(checkout: Path, messages: int) -> float:
         return time.process_time() - start
 
 
-print(*(wake(checkout, int(sys.argv[1])) for checkout in (ROOT, ROOT / "bin/env/release")))
+with tempfile.TemporaryDirectory() as directory:
+    released = Path(directory, "support.py")
+    released.write_bytes(subprocess.check_output(["git", "show", "a032240c:examples/support/support.py"], cwd=ROOT))
+    print(*(wake(program, int(sys.argv[1])) for program in (ROOT / "examples/support/support.py", released)))
