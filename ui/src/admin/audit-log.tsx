@@ -1,6 +1,7 @@
 import { useEffect, useState } from "react";
 import { callApi, toApiError, type ApiError } from "../api/client";
 import type { Audited, Kind, ListAuditRequest } from "../api/messages";
+import { shortCommit } from "../code/commit";
 import { useLive } from "../live/live";
 import { NameFilter, SinceFilter } from "../common/filters";
 import { Empty, ErrorMessage, LiveData } from "../common/components";
@@ -121,7 +122,7 @@ function Table({ changes, keyOf }: { changes: Audited[]; keyOf: (r: Audited) => 
               </td>
               <td className="wide">
                 <Text className="muted">{(r.fields ?? []).join(", ")}</Text>
-                {r.commit && <span className="id"> {r.commit.slice(0, 7)}</span>}
+                {r.commit && <span className="id"> {shortCommit(r.commit)}</span>}
               </td>
               <td className="muted" title={r.token && `Token ${r.token}`}>
                 {r.address}

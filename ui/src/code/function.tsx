@@ -12,7 +12,7 @@ import { LongText, Text } from "../common/text";
 import { exact } from "../common/time";
 import { href, navigate, setQuery, useRoute } from "../router";
 import { storedName } from "../start/deploy";
-import { repositoryCommit, shortCommit } from "./commit";
+import { isVersion, repositoryCommit, shortCommit } from "./commit";
 import { useCode } from "./commit-diff";
 import { patchOf } from "./patch";
 import { useUnsaved } from "./unsaved-edit";
@@ -85,7 +85,7 @@ export function FunctionBody({ page = false, ...props }: Props & { page?: boolea
       )}
       {page && Editor && now ? <Editor.default key={now} text={now} readOnly focus={false} changed={() => {}} error={undefined} /> : <LongText>{now || "The source code is not available."}</LongText>}
       {problem}
-      {!processor.processor?.builtinEcho && (
+      {!processor.processor?.builtinEcho && !processor.processor?.external && (
         <div className="actions">
           <ActionButton {...access} onClick={() => (editsModule ? navigate(href("/write", { name: processor.name, fn: task.function })) : setUnsaved({ text: now, seen: overrideCode }))}>Edit</ActionButton>
           {override && task.source && <button onClick={() => setPatching(true)}>Export as patch…</button>}
@@ -105,7 +105,7 @@ export function FunctionBody({ page = false, ...props }: Props & { page?: boolea
 /** AtCommit compares the current function with the commit in the URL, for links from a call. */
 function AtCommit({ of, processor, now }: Props & { now: string }) {
   const commit = useRoute().query.get("commit") ?? "";
-  const { data, error } = useCode(processor.name ?? "", commit && commit !== processor.processor?.resolvedCommit ? commit : undefined);
+  const { data, error } = useCode(processor.name ?? "", commit && !isVersion(commit) && !processor.processor?.external && commit !== processor.processor?.resolvedCommit ? commit : undefined);
   if (error) return <ErrorMessage error={error} />;
   const caption = commit.includes("+") ? "The call ran on this commit, possibly with an earlier override of this function." : "The call ran on a different commit than the current one.";
   return data && <SideBySide caption={caption} before={data.functions?.find(({ name }) => name === of.task?.function)?.source} after={now} beforeLabel={shortCommit(repositoryCommit(commit))} afterLabel="current" />;

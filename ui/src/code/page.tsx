@@ -9,6 +9,7 @@ import { ActionButton, useAction } from "../common/action";
 import { href, Link, useRoute } from "../router";
 import { confirmAction } from "../common/confirmation";
 import { repositoryCommit, shortCommit } from "./commit";
+import { ExternalVersions } from "./external";
 import { FunctionSource } from "./function";
 import { pinCommit, Versions } from "./versions";
 import { BuildLog } from "../common/traceback";
@@ -73,6 +74,7 @@ function ProcessorDetails({ data }: { data: ObjectResponse }) {
   const slots = (more: number) => act(addSlots(object.name ?? "", more));
   const runningCommit = p.serving?.commit ?? p.resolvedCommit ?? "";
   const nextFailed = deployments.length > 0 && deployments.every(({ deployment }) => deployment?.nextStatus === "failed");
+  const external = p.external && !p.gitrepo;
   const suspended = object.status === "paused" || object.status === "stopped";
   return (
     <>
@@ -82,7 +84,7 @@ function ProcessorDetails({ data }: { data: ObjectResponse }) {
         </h2>
         <State of={object.status} />
         <div className="actions">
-          {!p.builtinEcho && (
+          {!p.builtinEcho && !p.external && (
             <ActionButton permission="EDIT_PROCESSOR_CODE" on={object.name} className="main" onClick={() => (p.commit ? act(pinCommit(object.name ?? "", "")) : control("restart"))} title="Deploy the latest commit of the branch. The old code serves calls until the new code has started.">
               Roll out {p.branch || "the branch"}
             </ActionButton>
@@ -116,13 +118,13 @@ function ProcessorDetails({ data }: { data: ObjectResponse }) {
           <>
             <dt>Repository</dt>
             <dd className="wrap">
-              <Text>{p.gitrepo}</Text>
+              <Text>{external ? "none: external nodes bring the code" : p.gitrepo}</Text>
             </dd>
             <dt>Module</dt>
             <dd>
               <Text className="mono">{p.module}</Text>
             </dd>
-            <dt>Commit</dt>
+            <dt>{external ? "Version" : "Commit"}</dt>
             <dd>
               {commit(runningCommit)}
               {p.serving && <span className={nextFailed ? "bad" : "warn"}> → {commit(p.resolvedCommit)} {rolloutState(p, nextFailed)}</span>}
@@ -167,6 +169,7 @@ function ProcessorDetails({ data }: { data: ObjectResponse }) {
         </dd>
         <Lock name={object.name ?? ""} p={p} act={act} />
       </dl>
+      {(p.external || data.versions) && <ExternalVersions versions={data.versions ?? []} />}
       <CanaryOutcomes p={p} counts={data.canary} />
       <h3>Deployments</h3>
       {deployments.length === 0 && <p className="muted">This processor has no slots on any node.</p>}
@@ -177,7 +180,7 @@ function ProcessorDetails({ data }: { data: ObjectResponse }) {
           ))}
         </tbody>
       </table>
-      {!p.builtinEcho && <Versions processor={object.name ?? ""} sockets={sockets} runningCommit={repositoryCommit(runningCommit)} next={repositoryCommit(p.resolvedCommit)} />}
+      {!p.builtinEcho && !p.external && <Versions processor={object.name ?? ""} sockets={sockets} runningCommit={repositoryCommit(runningCommit)} next={repositoryCommit(p.resolvedCommit)} />}
       <h3>Functions</h3>
       {tasks.map((task) => (
         <FunctionSource key={task.id} of={task} processor={object} />

@@ -6,7 +6,7 @@ import { ActionButton } from "../common/action";
 import { confirmAction } from "../common/confirmation";
 import { count } from "../common/count";
 import { Text } from "../common/text";
-import { shortCommit } from "./commit";
+import { isVersion, shortCommit } from "./commit";
 
 interface Props {
   name: string;
@@ -33,6 +33,8 @@ export function Rollback({ name, p, act }: Props) {
   if (p.rolledBack || !(p.serving || p.previousCommit)) return null;
   const [verb, consequence] = p.serving
     ? ["End update", `Commit ${shortCommit(p.serving.commit)} keeps running, and commit ${shortCommit(p.resolvedCommit)} gets no new runs.`]
+    : isVersion(p.previousCommit)
+    ? ["Undo deployment", `Version ${shortCommit(p.previousCommit)} takes over with its first ready node. If a newer version is rolling out, the current one stays instead.`]
     : ["Undo deployment", `The processor is pinned to commit ${shortCommit(p.previousCommit)}. Functions that this commit lacks are retired.`];
   const rollback = () => act(callApi("Objects/Control", { processor: name, action: "rollback" }));
   return (
