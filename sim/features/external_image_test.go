@@ -64,19 +64,24 @@ func (i appImage) start(args ...string) *appContainer {
 	port, err := testports.Reserve(loopback)
 	i.Must(err)
 	c := &appContainer{lab: i.lab, volume: i.T.TempDir(), port: port, exited: make(chan struct{})}
-	log, err := os.Create(filepath.Join(c.volume, "log"))
-	i.Must(err)
-	defer log.Close()
 	c.cmd = exec.Command("sh", append([]string{"-ec", enterImage, "sh", filepath.Join(i.Network.Bin, "node"), "worker", fmt.Sprint("--port=", port)}, args...)...)
-	c.cmd.Dir, c.cmd.Env, c.cmd.Stdout, c.cmd.Stderr = i.dir, append([]string{"PATH=" + os.Getenv("PATH"), "VOLUME=" + c.volume}, i.env...), log, log
+	c.cmd.Dir, c.cmd.Env = i.dir, append([]string{"PATH=" + os.Getenv("PATH"), "VOLUME=" + c.volume}, i.env...)
 	c.cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWUSER | syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS,
 		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}}
-	i.Must(c.cmd.Start())
+	return c.run(args...)
+}
+
+func (c *appContainer) run(args ...string) *appContainer {
+	log, err := os.Create(filepath.Join(c.volume, "log"))
+	c.Must(err)
+	defer log.Close()
+	c.cmd.Stdout, c.cmd.Stderr = log, log
+	c.Must(c.cmd.Start())
 	go func() { c.cmd.Wait(); close(c.exited) }()
-	i.T.Cleanup(func() {
+	c.T.Cleanup(func() {
 		c.cmd.Process.Kill()
 		<-c.exited
-		i.T.Logf("flow-node worker %s:\n%s", strings.Join(args, " "), c.read("log"))
+		c.T.Logf("flow-node worker %s:\n%s", strings.Join(args, " "), c.read("log"))
 	})
 	return c
 }
