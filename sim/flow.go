@@ -37,6 +37,9 @@ func builtinFlow(text []byte) *twin.Flow {
 
 // defaultFlow returns the workload of a run that specifies none.
 func (o Options) defaultFlow() *twin.Flow {
+	if o.External > 0 {
+		return StatefulFlow()
+	}
 	if o.Workers > 0 {
 		return builtinFlow(poolFlow)
 	}

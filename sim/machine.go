@@ -37,6 +37,7 @@ type machine struct {
 	older      bool   // it runs the release before
 	leaving    bool   // it is to be deleted, or was: nobody starts it again,
 	removed    bool   // but once, after it was
+	version    int    // of an external node's code; otherwise 0
 	discard    bool   // a worker node gets an empty disk before its next boot
 	vice       uint64 // how workers go wrong, packed
 	damaged    bool   // the disk holds something that nobody wrote there

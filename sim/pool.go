@@ -50,10 +50,12 @@ func poolKinds() []kind {
 		{poolJoin, fmt.Sprintf("a new worker node joins; at most %d in a run", maxJoins), func(*rand.Rand, int, *Event) {}, joinPool},
 		{poolNotice, "a worker node gets a termination notice, and is restarted or replaced", drawExit, onWorker(func(w *World, m *machine, e Event) {
 			m.discard = w.discards(e)
+			w.redeploy(m, e)
 			w.restart(m, e.For)
 		})},
 		{poolKill, "a worker node crashes, and is restarted or replaced", drawExit, onWorker(func(w *World, m *machine, e Event) {
 			m.discard, m.downFor = w.discards(e), int64(e.For)
+			w.redeploy(m, e)
 			m.kill()
 		})},
 		{poolCut, "a worker node is cut off for about as long as a timeout, in one direction or in both", drawSilence, onWorker(cutWorker)},

@@ -27,6 +27,8 @@ type replayed struct {
 	group messages.GroupID
 	state *kv.Map
 	done  []done
+
+	versions versionWatch
 }
 
 // done is a command, and what it was answered and caused.
@@ -101,6 +103,11 @@ func (r *replayed) sound(index uint64, at int64) *Violation {
 	check := partition.Check
 	if r.group == messages.Meta {
 		check = model.Check
+		if len(r.done) > 0 {
+			if problem := r.versions.observe(r.state, r.done[len(r.done)-1].now); problem != "" {
+				return &Violation{promiseVersions, at, problem}
+			}
+		}
 	} else if index%checkedEvery != 0 {
 		return nil
 	}

@@ -80,6 +80,9 @@ func (o Options) varied(seed uint64) Options {
 	if o.Workers == 0 && o.Flow == nil && (seed%4 == 1 || seed%8 == 0) {
 		o.Workers = 1 + rng.IntN(swarmWorkers)
 	}
+	if o.External == 0 && o.Workers == 0 && o.Flow == nil && seed%8 == 6 {
+		o.External = 1 + rng.IntN(swarmWorkers)
+	}
 	o.Blobs = o.Blobs || o.Flow == nil && seed%5 < 2
 	o.Faults = o.drawKinds(rng)
 	if o.Buggify = subset(rng, o.Buggify); o.Workers > 0 && rng.IntN(2) == 0 {
@@ -88,7 +91,7 @@ func (o Options) varied(seed uint64) Options {
 	if o.Callers == 0 {
 		o.Callers = 1 + rng.IntN(DefaultCallers)
 	}
-	if o.Flow == nil && seed%2 == 0 {
+	if o.Flow == nil && (seed%2 == 0 || o.External > 0) {
 		o.Flow = StatefulFlow()
 	}
 	if o.Flow == nil && seed%4 == 3 {
@@ -116,7 +119,7 @@ func (o Options) drawKinds(rng *rand.Rand) []string {
 	if o.Blobs {
 		others = without(others, func(name string) bool { return name == operationVersion })
 	}
-	if o.Workers == 0 {
+	if o.Workers+o.External == 0 {
 		return subset(rng, others)
 	}
 	pool := without(o.Faults, func(name string) bool { return !isPoolKind(name) || rng.IntN(3) == 0 })

@@ -25,20 +25,21 @@ import (
 type Options struct {
 	Seed     uint64        `json:"seed"`
 	Nodes    int           `json:"nodes"`
-	Workers  int           `json:"workers,omitempty"` // worker nodes, in addition to Nodes
-	Zones    int           `json:"zones,omitempty"`   // the servers are assigned to this many zones in turn; 0: no zones
-	Blobs    bool          `json:"blobs,omitempty"`   // clients and functions send their values as blobs
-	For      time.Duration `json:"for"`               // simulated; must be longer than Settle
-	Callers  int           `json:"callers"`           // that call at the same time; 0: DefaultCallers
-	Calls    int           `json:"calls"`             // of each caller; 0: as many as the time allows
-	Snapshot int64         `json:"snapshot"`          // bytes of a log until a snapshot is taken; 0: the node's own default
-	Faults   []string      `json:"faults"`            // kinds, of Kinds()
-	Buggify  []string      `json:"buggify"`           // points of package buggify that are on
-	Script   []Event       `json:"script"`            // what happens; nil: what the seed draws of the kinds
-	Flow     *twin.Flow    `json:"flow"`              // what runs, and is called; nil: the usual
-	Trace    io.Writer     `json:"-"`                 // takes each line of the trace; nil: nobody
-	Log      io.Writer     `json:"-"`                 // takes the guests' logs; nil: nobody
-	Level    string        `json:"-"`                 // of the nodes' logs; empty: none
+	Workers  int           `json:"workers,omitempty"`  // worker nodes, in addition to Nodes
+	External int           `json:"external,omitempty"` // external nodes, which need a stateful flow
+	Zones    int           `json:"zones,omitempty"`    // the servers are assigned to this many zones in turn; 0: no zones
+	Blobs    bool          `json:"blobs,omitempty"`    // clients and functions send their values as blobs
+	For      time.Duration `json:"for"`                // simulated; must be longer than Settle
+	Callers  int           `json:"callers"`            // that call at the same time; 0: DefaultCallers
+	Calls    int           `json:"calls"`              // of each caller; 0: as many as the time allows
+	Snapshot int64         `json:"snapshot"`           // bytes of a log until a snapshot is taken; 0: the node's own default
+	Faults   []string      `json:"faults"`             // kinds, of Kinds()
+	Buggify  []string      `json:"buggify"`            // points of package buggify that are on
+	Script   []Event       `json:"script"`             // what happens; nil: what the seed draws of the kinds
+	Flow     *twin.Flow    `json:"flow"`               // what runs, and is called; nil: the usual
+	Trace    io.Writer     `json:"-"`                  // takes each line of the trace; nil: nobody
+	Log      io.Writer     `json:"-"`                  // takes the guests' logs; nil: nobody
+	Level    string        `json:"-"`                  // of the nodes' logs; empty: none
 }
 
 // DefaultCallers is how many callers a run has that says nothing else.
@@ -112,6 +113,9 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	if _, ok := o.witness(); ok {
 		o.Flow = withProbes(*o.Flow)
 	}
+	if o.External < 0 || o.External+o.Workers > maxWorkers || o.External > 0 && o.Flow.Stateful == 0 {
+		return nil, fmt.Errorf("cannot simulate %d external nodes: they need a stateful flow, and count toward the limit of %d worker nodes", o.External, maxWorkers)
+	}
 	if o.Callers == 0 {
 		o.Callers = DefaultCallers
 	}
@@ -124,8 +128,8 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	if w.script == nil {
 		w.script = draw(w.stream("faults"), o)
 	}
-	if o.Workers > 0 && w.changesVersion() {
-		w.options.Workers = 0 // the older release has no worker nodes
+	if w.changesVersion() {
+		w.options.Workers, w.options.External = 0, 0 // the older release has no worker nodes
 	}
 	if o.Blobs && !w.changesVersion() { // the older release has no blobs
 		w.blobs = newBlobChecker(w)
@@ -183,7 +187,10 @@ func (w *World) build() {
 	for range w.options.Workers {
 		w.addWorker()
 	}
-	clients.env = append(clients.env, [2]string{"SIM_WORKERS", strconv.Itoa(w.options.Workers)})
+	for range w.options.External {
+		w.addExternal()
+	}
+	clients.env = append(clients.env, [2]string{"SIM_WORKERS", strconv.Itoa(w.options.Workers)}, [2]string{"SIM_EXTERNAL", strconv.Itoa(w.options.External)})
 	if w.changesVersion() {
 		clients.env = append(clients.env, [2]string{"SIM_UPGRADES", "1"})
 	}

@@ -20,6 +20,9 @@ type journals struct {
 	owners   map[messages.CallID]*request // by child
 	asks     map[messages.CallID]*ask
 	tagged   map[string][]*tracked // by socket and tag
+
+	configs  map[string]*messages.ConfigureProcessor // the latest, by processor
+	configAt map[*messages.Start]*messages.ConfigureProcessor
 }
 
 // journal is what the log implies about a durable call.
@@ -61,7 +64,8 @@ type request struct {
 
 func newJournals(t *timeline) *journals {
 	return &journals{timeline: t, byCall: map[messages.CallID]*journal{}, owners: map[messages.CallID]*request{},
-		asks: map[messages.CallID]*ask{}, tagged: map[string][]*tracked{}}
+		asks: map[messages.CallID]*ask{}, tagged: map[string][]*tracked{},
+		configs: map[string]*messages.ConfigureProcessor{}, configAt: map[*messages.Start]*messages.ConfigureProcessor{}}
 }
 
 func (js *journals) of(c *tracked) *journal {
@@ -72,7 +76,19 @@ func (js *journals) of(c *tracked) *journal {
 	return js.byCall[c.id]
 }
 
+// mustMove reports whether an attempt runs the current code because no external node had its pinned version.
+func (js *journals) mustMove(s *messages.Start, pin string) bool {
+	c := js.configAt[s]
+	return messages.IsVersion(pin) && s.Commit == c.GetCommit() && !slices.Contains(c.Versions, pin)
+}
+
 func (js *journals) observe(c *tracked) {
+	switch m := js.What.(type) {
+	case *messages.ConfigureProcessor:
+		js.configs[m.Processor] = m
+	case *messages.Start:
+		js.configAt[m] = js.configs[m.Processor]
+	}
 	js.observeAnswers(c)
 	if c != nil && len(c.starts) > 0 && c.last().Kind.IsStep() {
 		js.observeStep(c)
@@ -102,7 +118,7 @@ func (js *journals) start(j *journal, s *messages.Start) {
 	case len(j.turns) > 0 && max(s.Turn.Version, 1) != max(j.turns[0].Turn.Version, 1):
 		js.report(PromiseTurns, "turn %d of call %s changes the replay version to %d", t.Number, j.id, s.Turn.Version)
 	case s.Turn.Upgrade:
-	case j.commit == "":
+	case j.commit == "" || len(j.turns) == 0 && js.mustMove(s, j.commit):
 		j.commit = s.Commit
 	case j.commit != s.Commit:
 		js.report(PromisePins, "turn %d of call %s runs commit %s instead of %s", t.Number, j.id, s.Commit, j.commit)
@@ -329,8 +345,10 @@ func (js *journals) child(r *request) {
 	if c.end.Socket != r.Socket || messages.CallIDFrom(c.end.Parent) != r.parent.id || len(c.starts) > 0 && !proto.Equal(c.starts[0].Arguments, r.Arguments) {
 		js.report(PromiseChildren, "child %s of %s does not match request {%v} of call %s", c.id, c.end.Name, r.Request, r.parent.id)
 	}
+	moved := false // a durable child stays on the version to which it has moved
 	for _, s := range c.starts {
-		if r.commit != "" && s.Commit != r.commit && s.Turn.GetRound() == 0 {
+		moved = moved && s.Kind.Durable() || s.Commit != r.commit && js.mustMove(s, r.commit)
+		if r.commit != "" && s.Commit != r.commit && s.Turn.GetRound() == 0 && !moved {
 			js.report(PromisePins, "child %s runs commit %s, and its parent %s ran %s", c.id, s.Commit, r.parent.id, r.commit)
 		}
 	}

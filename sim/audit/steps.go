@@ -41,7 +41,7 @@ func (js *journals) observeStep(c *tracked) {
 			js.report(PromiseSteps, "step %s starts with {%v}, and was requested by {%v}", c.id, m, turn)
 			return
 		}
-		if m.Commit != j.commit {
+		if m.Commit != j.commit && !js.mustMove(m, j.commit) {
 			js.report(PromisePins, "step %s runs commit %s, and its parent %s runs %s", c.id, m.Commit, j.id, j.commit)
 		}
 		for _, t := range m.Turn.History {

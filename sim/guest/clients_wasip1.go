@@ -102,7 +102,7 @@ func (l load) prepare(ctx context.Context) error {
 	awaitWitness(ctx, c)
 	for _, o := range l.objects() {
 		o.Enabled, o.RequestedStatus = true, "running"
-		if _, err := c.Create(ctx, o); err != nil {
+		if err := create(ctx, c, o); err != nil {
 			return fmt.Errorf("create %s: %w", o.GetName(), err)
 		}
 	}

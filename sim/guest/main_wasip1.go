@@ -49,7 +49,7 @@ func runNode() error {
 		spreadDelay = 2 * time.Second // replicas and leaders then move within a run
 	}
 	n, err := node.New(node.Config{
-		Zone: os.Getenv("SIM_ZONE"), SpreadDelay: spreadDelay,
+		Zone: os.Getenv("SIM_ZONE"), SpreadDelay: spreadDelay, External: externalCode(),
 		Data: "/data", Runtime: "/run", Name: os.Getenv("SIM_NAME"), Role: os.Getenv("SIM_NODE_ROLE"), Grace: grace,
 		Bind: ip, Advertise: ip, Port: basePort, Insecure: true, Join: words("SIM_JOIN"),
 		FeatureLevel: os.Getenv("SIM_FEATURES"), CPUs: int(number("SIM_CPUS")), Snapshot: number("SIM_SNAPSHOT"), Watchdog: []string{"none"}, Announce: os.Stderr,

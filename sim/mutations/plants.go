@@ -218,6 +218,7 @@ func mutations() []mutation {
 		{bug: plant.CheckpointBeforeItem, pkg: "sim", test: statefulWalk},
 		{bug: plant.KeyRecordLeaks, pkg: "sim", test: statefulWalk},
 
+		{bug: plant.OldVersionTakesOver, corpus: "external.json"},
 		{bug: plant.StaleManifestWins, pkg: "internal/model", test: "TestSocketsOfAServingAppMatchItsManifest"},
 		{bug: plant.CommitIgnoresParent, pkg: "internal/model", test: "TestConcurrentEditorsLoseNoCommit"},
 		{bug: plant.TagOutlivesCall, pkg: "internal/partition", test: "TestTagIndexEqualsAScan"},

@@ -40,17 +40,18 @@ type child struct {
 
 	openInput func(hash [32]byte) (*os.File, error)
 
-	runner *standin.Runner // nil unless the worker serves standin.Module
-	commit string
-	reader *bufio.Reader // of requests
-	early  []request     // calls that arrived while a generator waited
+	runner   *standin.Runner // nil unless the worker serves standin.Module
+	commit   string
+	manifest []byte        // of an external node's app
+	reader   *bufio.Reader // of requests
+	early    []request     // calls that arrived while a generator waited
 }
 
 func (c *child) terminate() { c.once.Do(func() { close(c.told) }) }
 
 // run answers calls until it ends.
 func (c *child) run() {
-	if !c.pass(rand.N(maxStart)) || !c.send(readyFrame()) {
+	if !c.pass(rand.N(maxStart)) || !c.send(readyFrame(c.manifest...)) {
 		return
 	}
 	c.reader = bufio.NewReaderSize(c.requests, 64<<10)

@@ -106,7 +106,7 @@ func readArguments(text []byte, hasContext bool) (a *messages.Arguments, context
 	return a, context, nil
 }
 
-func readyFrame() []byte { return frame(frameReady, nil) }
+func readyFrame(manifest ...byte) []byte { return frame(frameReady, manifest) }
 
 func begunFrame(seq uint64) []byte {
 	return frame(frameBegun, binary.BigEndian.AppendUint64(nil, seq))

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
+
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/standin"
@@ -55,6 +57,9 @@ func (n Workers) Start(_ context.Context, env messages.Environment, events func(
 	if env.Module == standin.Module {
 		c.commit = env.Commit
 		c.flow, c.runner = statefulFlow(), standin.NewRunner(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
+	}
+	if messages.IsVersion(env.Commit) {
+		c.manifest, _ = protojson.Marshal(&messages.Manifest{Functions: c.flow.signatures()}) // the names are valid text
 	}
 	w.child, c.openInput = c, w.OpenInput
 	gone := make(chan struct{})
