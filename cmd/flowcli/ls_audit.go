@@ -92,6 +92,9 @@ func fieldsAndCommit(r *messages.Audited) string {
 	if r.Commit == "" {
 		return fields
 	}
+	if messages.IsVersion(r.Commit) {
+		return strings.TrimSpace(fields + " " + r.Commit)
+	}
 	return strings.TrimSpace(fields + " " + r.Commit[:min(len(r.Commit), 7)])
 }
 

@@ -62,7 +62,7 @@ func (c *change) withExternalCode(op string, info *messages.NodeInfo, known *mes
 }
 
 func codeOfNode(e *messages.ExternalCode) *messages.Code {
-	return &messages.Code{Commit: e.Version, App: e.App, Module: e.Module, AppOptions: e.AppOptions}
+	return &messages.Code{Commit: e.Version, CommitLevel: messages.LevelExternal, App: e.App, Module: e.Module, AppOptions: e.AppOptions}
 }
 
 // hasLoaded reports whether an external node has imported its app, and its manifest was accepted.

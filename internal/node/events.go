@@ -143,10 +143,10 @@ func (s *modelSummary) logChanges(log *slog.Logger, before *modelSummary) {
 	for _, id := range slices.Sorted(maps.Keys(s.processors)) {
 		was, now := before.processors[id], s.processors[id]
 		if now.deployed != "" && now.deployed != was.deployed {
-			log.Info("code deployed", "event", "code_deployed", "processor", now.processor, "commit", fmt.Sprintf("%.12s", now.deployed))
+			log.Info("code deployed", "event", "code_deployed", "processor", now.processor, "commit", shortCommit(now.deployed))
 		}
 		if now.failed != "" && now.failed != was.failed {
-			log.Warn("code failed to build or start", "event", "build_failed", "processor", now.processor, "commit", fmt.Sprintf("%.12s", now.failed),
+			log.Warn("code failed to build or start", "event", "build_failed", "processor", now.processor, "commit", shortCommit(now.failed),
 				"reason", fmt.Sprintf("%.300s", now.reason))
 		}
 	}
@@ -174,4 +174,12 @@ func logNodeRemoval(log *slog.Logger, was *messages.Object) {
 	default:
 		log.Info("node was removed from the network", "event", "node_forgotten", "peer", was.Name)
 	}
+}
+
+// shortCommit abbreviates a git commit. It leaves the version of an external node whole.
+func shortCommit(commit string) string {
+	if messages.IsVersion(commit) {
+		return commit
+	}
+	return fmt.Sprintf("%.12s", commit)
 }
