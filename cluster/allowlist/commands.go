@@ -77,7 +77,7 @@ func (l *List) checkGrant(ctx context.Context, from peer.Worker, group messages.
 	if err := checkSession(from, m.Session); err != nil {
 		return err
 	}
-	if len(m.Slot) > slot.MaxName || len(m.Session) > slot.MaxName || len(m.Node) > messages.MaxName || len(m.Commit) > messages.MaxName {
+	if len(m.Slot) > slot.MaxName || len(m.Session) > slot.MaxName || len(m.Node) > messages.MaxName || len(m.Commit) > maxCommit {
 		return deny("grant", "a name in the grant is too long")
 	}
 	if m.LostAfter > messages.MaxLostAfter.Milliseconds() {

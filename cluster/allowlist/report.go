@@ -15,6 +15,7 @@ import (
 const (
 	maxReported = maxCPUs // workers, and separately deployments
 	maxPath     = 512     // bytes of a worker's directory
+	maxCommit   = 384     // bytes of a version, or of a commit with its overrides and its image's digest
 	// maxMessage exceeds what the model keeps, because the model first removes credentials.
 	maxMessage = 4 * model.MaxMessage
 )
@@ -56,9 +57,10 @@ func truncateReport(m *messages.Report) {
 		return repeated
 	})
 	for _, d := range m.Deployments {
-		for _, text := range []*string{&d.Commit, &d.Status, &d.NextCommit, &d.NextStatus, &d.ManifestDigest} {
+		for _, text := range []*string{&d.Status, &d.NextStatus, &d.ManifestDigest} {
 			*text = head(*text, messages.MaxName)
 		}
+		d.Commit, d.NextCommit = head(d.Commit, maxCommit), head(d.NextCommit, maxCommit)
 		d.Message, d.NextMessage = tail(d.Message, maxMessage), tail(d.NextMessage, maxMessage)
 	}
 	m.BuildProblems = m.BuildProblems[:min(len(m.BuildProblems), messages.MaxBuildProblems)]
@@ -70,7 +72,7 @@ func truncateReport(m *messages.Report) {
 		w := o.GetWorker()
 		m.Workers[i] = &messages.Object{Status: head(o.Status, messages.MaxName), Spec: &messages.Object_Worker{Worker: &messages.Worker{
 			Processor: w.GetProcessor(), Process: w.GetProcess(), Slot: w.GetSlot(), Workerdir: head(w.GetWorkerdir(), maxPath),
-			Hostname: head(w.GetHostname(), messages.MaxName), Commit: head(w.GetCommit(), messages.MaxName),
+			Hostname: head(w.GetHostname(), messages.MaxName), Commit: head(w.GetCommit(), maxCommit),
 		}}}
 	}
 }

@@ -78,7 +78,17 @@ func TestReportIsTruncated(t *testing.T) {
 	if len(m.Deployments) != 1 || len(m.Workers) != maxReported {
 		t.Fatalf("%d deployments and %d workers are left", len(m.Deployments), len(m.Workers))
 	}
-	if d, w := proto.Size(m.Deployments[0]), proto.Size(m.Workers[0]); d > 2*maxMessage+1024 || w > 1024 {
+	if d, w := proto.Size(m.Deployments[0]), proto.Size(m.Workers[0]); d > 2*(maxMessage+maxCommit)+512 || w > maxCommit+768 {
 		t.Errorf("a deployment has %d bytes, and a worker %d", d, w)
+	}
+}
+
+func TestReportKeepsTheLongestVersion(t *testing.T) {
+	version := strings.Repeat("v", 128) + "~0123456789ab"
+	m := &messages.Report{Deployments: []*messages.DeploymentReport{{Commit: version, NextCommit: version}},
+		Workers: []*messages.Object{{Spec: &messages.Object_Worker{Worker: &messages.Worker{Commit: version}}}}}
+	want := proto.CloneOf(m)
+	if truncateReport(m); !proto.Equal(m, want) {
+		t.Errorf("got %v, want %v", m, want)
 	}
 }

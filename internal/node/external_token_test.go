@@ -10,7 +10,7 @@ import (
 )
 
 func TestTokensDoNotCrossBetweenPoolsAndExternalProcessors(t *testing.T) {
-	const version = "v1~0123456789ab"
+	version := strings.Repeat("v", 128) + "~0123456789ab" // the longest label
 	for _, c := range []struct{ own, foreign, token, commit, otherCommit string }{
 		{"shop", "pooled", "shop", version, "v2~0123456789ab"},
 		{"pooled", "shop", "", "", version},
