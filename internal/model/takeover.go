@@ -176,6 +176,11 @@ func (c *change) rollBackVersion(op string, o *messages.Object) *messages.Error 
 		if v := s.canary(); v != nil {
 			v.Rejection = "the canary was rolled back"
 		}
+		for _, v := range s.Versions { // as an older version, it would bypass the lock or the canary
+			if v.Rejection == "" && (s.isLockedOut(v) || s.needsCanary(v)) {
+				v.Rejection = "it was rolled back"
+			}
+		}
 		s.Requested = ""
 	case p.RolledBack:
 		return nil

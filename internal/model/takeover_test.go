@@ -168,6 +168,21 @@ func TestRollbackEndsARollout(t *testing.T) {
 	w.wantCurrent("v2")
 }
 
+func TestRollbackRejectsHeldVersions(t *testing.T) {
+	for _, field := range []string{lockField, canaryField} {
+		w := withExternal(t)
+		w.startNodes("v1-a")
+		w.set("shop", &messages.Processor{Lock: "sale", Canary: "10%"}, field)
+		w.startNodes("v2-a", "v3-a")
+		w.wantNode("v2-a", false, "held")
+		w.do(w.shopRollback())
+		w.wantNode("v2-a", false, "rejected: it was rolled back")
+		w.stopNodes("v1-a")
+		w.elapse(time.Minute)
+		w.wantCurrent("v1")
+	}
+}
+
 func TestLockHoldsNewerVersions(t *testing.T) {
 	w := withExternal(t)
 	w.startNodes("v1-a", "v2-a")
