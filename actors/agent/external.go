@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -21,12 +22,20 @@ func (b *builder) load(ctx context.Context, e *environment, env messages.Environ
 		env.Sharing = sharing
 	}
 	ended := b.onLoad()
+	var output string // of a worker that has exited; the node has already printed it
 	if worker, err = awaitImport(ctx, b.workers, env, nil); err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("load the app: %w", ctx.Err())
-	} else if exit := new(messages.Error); env.Language == messages.Go && errors.Is(err, messages.Invalid) && errors.As(err, &exit) && exit.Op == startWorkerOp {
-		err = fmt.Errorf("%s ended before flow.Main was ready: %s", env.Interpreter, exit.Reason)
+	} else if exit := new(messages.Error); errors.Is(err, messages.Invalid) && errors.As(err, &exit) && exit.Op == startWorkerOp {
+		if _, output, _ = strings.Cut(exit.Reason, "\n"); env.Language == messages.Go {
+			err = fmt.Errorf("%s ended before flow.Main was ready: %s", env.Interpreter, exit.Reason)
+		}
 	}
-	if ended(err); err == nil { // no spawn command shows these
+	shown := err
+	if output != "" {
+		summary, _, _ := strings.Cut(err.Error(), "\n")
+		shown = fmt.Errorf("%s; see its output above", summary)
+	}
+	if ended(shown); err == nil { // no spawn command shows these
 		for _, warning := range slices.Concat(env.Notes, worker.loaded.Manifest.GetWarnings()) {
 			b.system.Log.Warn("the app has a warning", "warning", warning)
 		}

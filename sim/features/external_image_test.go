@@ -184,7 +184,9 @@ func pythonImage(l *lab) {
 
 	broken := image
 	broken.env = append([]string{"BROKEN=1"}, image.env...)
-	broken.start(python, "--release=broken").exitsWith(1, "RuntimeError: the image is broken")
+	failed := broken.start(python, "--release=broken")
+	failed.exitsWith(1, "cannot load the app")
+	failed.printed("RuntimeError: the image is broken", 1)
 
 	call := l.Submit("store.hold", `"drained"`)
 	first.prints("holding drained")
