@@ -21,12 +21,43 @@ func errExternal(name string) error {
 		WithHint("deploy a new image instead; to change settings, or to move back with --external no -g URL, use flowcli update processor %s", name)
 }
 
-// pruneExternal deletes the sockets of the functions that the current version lacks.
-func (s *spawning) pruneExternal(cmd *cobra.Command) error {
-	ctx, name := cmd.Context(), s.processor.Name
-	if !s.prune || len(s.paths) > 0 || slices.ContainsFunc([]string{"app", "django", "celery", "queues", "env-file", "prefix"}, cmd.Flags().Changed) {
-		return errExternal(name)
+// spawnExternal handles --prefix and --prune, which need no code.
+func (s *spawning) spawnExternal(cmd *cobra.Command) error {
+	given := cmd.Flags().Changed
+	if !s.prune && !given("prefix") || len(s.paths) > 0 || slices.ContainsFunc([]string{"app", "django", "celery", "queue", "queues", "env-file"}, given) {
+		return errExternal(s.processor.Name)
 	}
+	if given("prefix") {
+		if err := s.setExternalPrefix(cmd.Context()); err != nil {
+			return err
+		}
+	}
+	if s.prune {
+		return s.pruneExternal(cmd.Context())
+	}
+	return s.print()
+}
+
+// setExternalPrefix sets the prefix of a processor that has no code yet. Nodes that have loaded the app
+// would not follow a change.
+func (s *spawning) setExternalPrefix(ctx context.Context) error {
+	o, p := s.processor, s.processor.GetProcessor()
+	if p.AppPrefix != s.prefix {
+		if p.ResolvedCommit != "" {
+			return messages.Errorf(messages.Conflict, "spawn", "processor "+o.Name, "cannot change the prefix, because the app is already deployed").
+				WithHint("create another processor, and set its prefix before you start its nodes")
+		}
+		p.AppPrefix = s.prefix
+		if _, err := s.net.Update(ctx, &messages.UpdateRequest{Kind: o.Kind, Name: o.Name, Object: o, Fields: []string{"processor.app_prefix"}}); err != nil {
+			return err
+		}
+	}
+	s.c.notef("processor %s: the socket prefix is %q", o.Name, s.prefix)
+	return nil
+}
+
+// pruneExternal deletes the sockets of the functions that the current version lacks.
+func (s *spawning) pruneExternal(ctx context.Context) error {
 	retired, err := s.retiredFunctions(ctx)
 	if err != nil {
 		return err

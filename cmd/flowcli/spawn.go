@@ -140,7 +140,7 @@ flowcli spawn -n proc1`,
 			return err
 		}
 		if s.processor.GetProcessor().GetExternal() {
-			return s.pruneExternal(cmd)
+			return s.spawnExternal(cmd)
 		}
 		if s.processor.GetProcessor().GetApp() != "" {
 			return s.spawnApp(cmd.Context(), flags, timeout, !*noWait)

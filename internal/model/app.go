@@ -230,6 +230,13 @@ func (c *change) pruneSockets(op string, processor *messages.Object, functions [
 	return nil
 }
 
+func socketClashHint(processor *messages.Object) string {
+	if processor.GetProcessor().RunsExternally() {
+		return "delete that socket, rename the function, or give a new app a prefix: flowcli spawn -n " + processor.Name + " --prefix NAME"
+	}
+	return "delete that socket, or use --prefix NAME to get different socket names"
+}
+
 // declareSocket creates a socket, or updates the settings that still have their declared values.
 // before is the previous declaration, or nil.
 func (c *change) declareSocket(op string, processor *messages.Object, declared *messages.AppSocket, before *messages.Socket) *messages.Error {
@@ -250,7 +257,7 @@ func (c *change) declareSocket(op string, processor *messages.Object, declared *
 	case there.GetSocket().Processor != processor.Id:
 		other := load(c, processor.Kind, there.GetSocket().Processor)
 		return messages.Errorf(messages.Conflict, op, processor.Name, "the socket name %s is already used by processor %s", there.Name, other.Name).
-			WithHint("delete that socket, or use --prefix NAME to get different socket names")
+			WithHint("%s", socketClashHint(processor))
 	case there.GetSocket().Function != spec.Function:
 		return messages.Errorf(messages.Conflict, op, processor.Name, "socket %s already exists and calls the function %s, but the app needs it to call %s", there.Name, there.GetSocket().Function, spec.Function).
 			WithHint("delete the socket first")

@@ -155,6 +155,20 @@ func TestExternalNodesAreReplacedUnderLoad(t *testing.T) {
 	l.exits("spawn -n shop --prune", 0, "socket shop.added: deleted")
 }
 
+func TestSecondExternalAppUsesAPrefix(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1)
+	l.imageOf("external/versions", "shop").release("v1").ready()
+	second := l.imageOf("external/versions", "second")
+	second.release("v2").exitsWith(1, "flowcli spawn -n second --prefix NAME")
+	l.CLI("spawn", "-n", "second", "--prefix", "two")
+	second.release("v2").ready()
+	l.WantResult("two.shop.release", "", `"v2"`)
+	l.WantResult("shop.release", "", `"v1"`)
+	l.exits("spawn -n second --prefix two", 0, `"two."`)
+	l.exits("spawn -n second --prefix three", 4, "already deployed")
+}
+
 func TestAppMovesToExternalNodesAndBack(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1)
