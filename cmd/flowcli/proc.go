@@ -47,6 +47,9 @@ func newControl(c *cli, action, short string) *cobra.Command {
 			return err
 		}
 		c.notef("processor %s: requested status is %s, current status is %s", r.Object.GetName(), r.Object.GetRequestedStatus(), progress(r.Object))
+		if action == "restart" {
+			c.notePinned(r.Object)
+		}
 		if strings.HasPrefix(r.Object.GetMessage(), noCPU) {
 			c.tellLack(cmd.Context(), r.Object)
 		}

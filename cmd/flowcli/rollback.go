@@ -57,12 +57,17 @@ On external nodes, the previous version takes over as soon as one of its nodes i
 			}
 			c.noteSockets(before.Related, after.Related)
 		}
-		if o := after.Object; o.GetProcessor().Commit != "" {
-			c.notef("processor %s is pinned; to follow its branch again, run: flowcli spawn -n %[1]s --commit ''", o.Name)
-		}
+		c.notePinned(after.Object)
 		return c.changed(after)
 	}
 	return cmd
+}
+
+// notePinned prints a note if a processor ignores new commits on its branch.
+func (c *cli) notePinned(o *messages.Object) {
+	if p := o.GetProcessor(); p.GetCommit() != "" && !p.RunsExternally() {
+		c.notef("processor %s is pinned; to follow its branch again, run: flowcli spawn -n %[1]s --commit ''", o.Name)
+	}
 }
 
 func (c *cli) noteRollback(before, after *messages.Object) {

@@ -30,6 +30,16 @@ func TestProc(t *testing.T) {
 	}
 }
 
+func TestRestartReportsAPinnedCommit(t *testing.T) {
+	for commit, want := range map[string]bool{"": false, "0123456789ab": true} {
+		f := processorIn(1)
+		f.objects[0].GetProcessor().Commit = commit
+		if r := newShell(t, f).run("proc", "restart", "proc1"); r.code != 0 || strings.Contains(r.err, "is pinned") != want {
+			t.Errorf("commit %q: %+v", commit, r)
+		}
+	}
+}
+
 func TestVerbsThatAreNotNeededSaySo(t *testing.T) {
 	s := newShell(t, &fake{})
 	for _, line := range []string{

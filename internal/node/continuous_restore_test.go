@@ -241,6 +241,9 @@ func TestMissingAndDamagedObjectsAreReported(t *testing.T) {
 			if !strings.Contains(fmt.Sprint(verifying), want) || !strings.Contains(fmt.Sprint(restoring), want) {
 				t.Errorf("%s, %s: want %q, got\n%v\n%v", key, name, want, verifying, restoring)
 			}
+			if strings.Contains(fmt.Sprint(verifying), "passed a test restore") {
+				t.Errorf("%s, %s: the restore failed, but verification reports: %v", key, name, verifying)
+			}
 			if _, err := os.Stat(dir); err == nil {
 				t.Errorf("%s, %s: the restore left its directory", key, name)
 			}
@@ -266,6 +269,9 @@ func TestMissingAndDamagedObjectsAreReported(t *testing.T) {
 	b.ahead.Store(int64(2 * time.Hour))
 	b.add("fourth", "fifth", "sixth")
 	b.restores(time.Time{}, "in-base", "first", "second", "third", "fourth", "fifth", "sixth")
+	_, err = b.remote().Verify(ctx, nil)
+	wantError(t, err, messages.Invalid, filepath.Base(middle))
+	wantError(t, err, messages.Invalid, "passed a test restore")
 }
 
 func TestGapIsReportedAndClosedByANewBase(t *testing.T) {

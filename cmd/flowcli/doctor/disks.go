@@ -58,6 +58,9 @@ func examineSpace(info *messages.NetworkInfo, usage *messages.BlobUsage, now tim
 	if sockets, fix := largestSockets(usage, size/1000); sockets != "" {
 		f.Details, f.Fix = f.Details+"; largest sockets: "+sockets, "enlarge the disk, or "+fix
 	}
+	if used >= FullDisk || len(heldPartitions(info)) > 0 { // the sockets' sizes omit failed calls
+		f.Fix += "; if many calls have failed, delete the oldest: flowcli update network " + info.Name + " --dead-calls N"
+	}
 	return []Finding{f}
 }
 

@@ -32,6 +32,14 @@ func TestFillingDiskWarnsWithTheLargestSockets(t *testing.T) {
 	}
 }
 
+func TestFullDiskSuggestsALimitForFailedCalls(t *testing.T) {
+	disk := &messages.Node{Disksize: 100, Diskusage: 95}
+	info := &messages.NetworkInfo{Name: "flow", Nodes: []*messages.Object{{Name: "a", Spec: &messages.Object_Node{Node: disk}}}}
+	if got := examineSpace(info, nil, time.Time{}); len(got) != 1 || !strings.HasSuffix(got[0].Fix, "flowcli update network flow --dead-calls N") {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestStalledDisksAndHoldsFail(t *testing.T) {
 	got := examineDisks(&messages.NetworkInfo{StalledDisks: []string{"b"}, Groups: []*messages.GroupInfo{{Group: 1}, {Group: 2, DiskHold: true}}})
 	if len(got) != 2 || got[0].What != "node b" || got[0].State != Fail || got[1].State != Fail || !strings.HasSuffix(got[1].Details, "starts in partition 2") {

@@ -34,21 +34,34 @@ type VerifiedRemote struct {
 type Gap struct{ From, Until time.Time }
 
 // Verify reads every object that a restore to any time can need. It then restores the latest time into
-// a temporary directory, and checks the invariants of the result.
+// a temporary directory, and checks the invariants of the result. If objects are missing or damaged, the
+// error's hint reports whether the latest time can still be restored.
 func (r Remote) Verify(ctx context.Context, logger *slog.Logger) (v VerifiedRemote, err error) {
 	f, err := bucket.Choose(ctx, r.Store, time.Time{})
 	if err != nil {
 		return v, err
 	}
 	a, err := r.audit(ctx, f)
-	if err != nil {
+	if err == nil {
+		return a.restoreLatest(ctx, logger)
+	}
+	if a == nil || len(a.problems) == 0 {
 		return v, err
 	}
+	latest, failure := a.restoreLatest(ctx, logger)
+	if failure != nil {
+		return v, withHint(err, "a test restore of the latest state also failed: %v", failure)
+	}
+	return v, withHint(err, "the state as of %s is not affected, and passed a test restore", bucket.Format(latest.Until.UnixMicro()))
+}
+
+// restoreLatest restores the latest time into a temporary directory, and checks the result.
+func (a *audit) restoreLatest(ctx context.Context, logger *slog.Logger) (v VerifiedRemote, err error) {
 	root, err := os.MkdirTemp("", "flow-verify-*")
 	if err != nil {
 		return v, err
 	}
-	c := &bucketCopy{Remote: r, options: Options{Logger: logger}, folder: f, root: root}
+	c := &bucketCopy{Remote: a.Remote, options: Options{Logger: logger}, folder: a.folder, root: root}
 	defer func() { err = errors.Join(err, c.close(), os.RemoveAll(root)) }()
 	if err := c.start(ctx); err != nil {
 		return v, err
@@ -56,10 +69,17 @@ func (r Remote) Verify(ctx context.Context, logger *slog.Logger) (v VerifiedRemo
 	if err := c.catchUp(ctx); err != nil {
 		return v, err
 	}
-	if err := c.fetchRecorded(ctx, a.blobs); err != nil {
+	intact := a.blobs
+	if len(a.problems) > 0 { // the restore cannot rely on the audit
+		intact = nil
+		if err := c.checkEnd(ctx); err != nil {
+			return v, err
+		}
+	}
+	if err := c.fetchRecorded(ctx, intact); err != nil {
 		return v, err
 	}
-	stop, err := f.Stopped(ctx, c.Position)
+	stop, err := a.folder.Stopped(ctx, c.Position)
 	if err != nil {
 		return v, err
 	}
@@ -84,7 +104,7 @@ type audit struct {
 	problems []error
 }
 
-// audit starts again if the network has pruned the backup meanwhile.
+// audit starts again if the network has pruned the backup meanwhile. It also returns a pass that failed.
 func (r Remote) audit(ctx context.Context, f bucket.Folder) (*audit, error) {
 	var a *audit
 	var failure error
@@ -96,7 +116,7 @@ func (r Remote) audit(ctx context.Context, f bucket.Folder) (*audit, error) {
 		case len(bases) == 0:
 			return nil, bucket.Missing(f.Prefix + "base/*")
 		case a != nil && a.bases[0] == bases[0]:
-			return nil, failure
+			return a, failure
 		}
 		a = &audit{Remote: r, folder: f, bases: bases, blobs: map[messages.Reference]bool{}}
 		if failure = a.run(ctx); failure == nil {
