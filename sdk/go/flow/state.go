@@ -2,9 +2,11 @@ package flow
 
 import (
 	"bytes"
+	"encoding/json"
 	"reflect"
 	"strings"
 
+	"github.com/elasticcode/flow/sdk/go/internal/loss"
 	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
@@ -27,11 +29,32 @@ func loadState(blobs blobStore, t reflect.Type, stored raw, exact bool) (s state
 		}
 		s.value = reflect.New(t).Interface()
 	}
-	if err := decode(blobs, "the actor's state", stored, s.value); err != nil {
+	if err := decodeState(blobs, t, &s); err != nil {
 		return s, err
 	}
 	s.loaded, err = s.marshal()
 	return s, err
+}
+
+func decodeState(blobs blobStore, t reflect.Type, s *state) error {
+	if _, ok := s.value.(json.Unmarshaler); !ok || len(s.stored) == 0 || bytes.Contains(s.stored, []byte(blobTag)) {
+		return decode(blobs, "the actor's state", s.stored, s.value)
+	}
+	if checked := checkedStates.take(t, s.stored); checked != nil {
+		s.value = checked
+	} else if err := loss.DecodeValid(s.stored, s.value); err != nil {
+		return rejectf(ErrBadValue, "cannot decode the actor's state: %v", err)
+	}
+	return nil
+}
+
+// check is checkValue for a state. It saves the decoded copy for the next method.
+func (s state) check(blobs blobStore, by reader, text raw) error {
+	found, decoded := loss.In(s.value, text)
+	if _, ok := decoded.(json.Unmarshaler); ok {
+		checkedStates.put(text, decoded)
+	}
+	return reportFindings(blobs, by, "the actor's state", s.value, text, found)
 }
 
 func (s state) marshal() (raw, error) {
@@ -53,9 +76,9 @@ func (s state) changed(blobs blobStore) (raw, error) {
 	}
 	// A change to a part that JSON drops leaves the text unchanged.
 	if bytes.Equal(text, s.stored) || bytes.Equal(text, s.loaded) {
-		return nil, checkValue(blobs, sameProgram, "the actor's state", s.value, text)
+		return nil, s.check(blobs, sameProgram, text)
 	}
-	if err := checkValue(blobs, nextMethod, "the actor's state", s.value, text); err != nil {
+	if err := s.check(blobs, nextMethod, text); err != nil {
 		return nil, err
 	}
 	if s.stored != nil && s.loaded != nil {

@@ -23,7 +23,11 @@ const (
 // checkValue reports what JSON changes in a value. Most findings are warnings, because the reader may
 // not need that part.
 func checkValue(blobs blobStore, by reader, what string, v any, text raw) error {
-	found := loss.In(v, text)
+	found, _ := loss.In(v, text)
+	return reportFindings(blobs, by, what, v, text, found)
+}
+
+func reportFindings(blobs blobStore, by reader, what string, v any, text raw, found []loss.Finding) error {
 	var unreadable error
 	if by != anyLanguage && slices.ContainsFunc(found, func(f loss.Finding) bool { return f.Kind == loss.Unreadable }) {
 		unreadable = tryDecoding(reflect.TypeOf(v).Elem(), text)

@@ -52,7 +52,9 @@ func difference(sent, got reflect.Value, place string, seen map[visited]bool) (f
 		}
 		return field, differs
 	case reflect.Struct:
-		for _, f := range planOf(t).fields {
+		p := planOf(t)
+		for i := range p.fields {
+			f := &p.fields[i]
 			before, absent := sent.FieldByIndexErr(f.index)
 			after, err := got.FieldByIndexErr(f.index)
 			if err != nil {
@@ -64,7 +66,7 @@ func difference(sent, got reflect.Value, place string, seen map[visited]bool) (f
 				}
 			}
 		}
-		return place, planOf(t).marshals && !sameJSON(sent, got)
+		return place, p.marshals && !sameJSON(sent, got)
 	case reflect.Interface, reflect.Func, reflect.Chan:
 		return place, !sameJSON(sent, got)
 	}

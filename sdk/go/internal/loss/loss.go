@@ -37,7 +37,9 @@ const (
 
 // In returns the distinct findings in a value whose JSON is text. It decodes only the parts that have
 // their own JSON methods, and skips the types that cannot change.
-func In(v any, text []byte) []Finding {
+//
+// If it has decoded the whole text and found nothing, decoded is a pointer to that copy.
+func In(v any, text []byte) (found []Finding, decoded any) {
 	s := search{text: text}
 	if v != nil {
 		s.visit(reflect.ValueOf(v), "", 0)
@@ -45,7 +47,10 @@ func In(v any, text []byte) []Finding {
 	if replacesBytes(text) {
 		s.found = append(s.found, Finding{Changed, "a string is not valid UTF-8, so some of its bytes become U+FFFD; use flow.Bytes"})
 	}
-	return s.found
+	if len(s.found) > 0 {
+		return s.found, nil
+	}
+	return nil, s.decoded
 }
 
 // replacesBytes reports whether JSON has the escape that encoding/json writes only for invalid UTF-8.
@@ -55,9 +60,10 @@ func replacesBytes(text []byte) bool {
 }
 
 type search struct {
-	text  []byte // the JSON of the whole value
-	found []Finding
-	seen  []site
+	text    []byte // the JSON of the whole value
+	found   []Finding
+	seen    []site
+	decoded any // see In
 }
 
 type site struct{ place, problem string }
@@ -153,12 +159,25 @@ func (s *search) readBack(v reflect.Value, place string, depth int) {
 			s.add(Changed, place, t, " has a marshal method with a pointer receiver, which is not called in a map or an interface; use a pointer")
 		}
 	}
-	got, decoder := reflect.New(t), json.NewDecoder(bytes.NewReader(text))
-	if decoder.UseNumber(); decoder.Decode(got.Interface()) != nil {
+	got := reflect.New(t)
+	if DecodeValid(text, got.Interface()) != nil {
 		s.add(Unreadable, place, t, unreadable)
 	} else if field, differs := difference(v, got.Elem(), place, map[visited]bool{}); differs {
 		s.add(Changed, field, t, " would arrive with another value, because of the JSON methods that "+t.String()+" has or embeds")
+	} else if depth == 0 && v.CanAddr() {
+		s.decoded = got.Interface()
 	}
+}
+
+// DecodeValid decodes JSON that is known to be valid. It saves the two scans of an object that
+// encoding/json makes before it calls UnmarshalJSON.
+func DecodeValid(text []byte, v any) error {
+	if u, ok := v.(json.Unmarshaler); ok && bytes.HasPrefix(text, []byte("{")) {
+		return u.UnmarshalJSON(bytes.Clone(text)) // the method may change its argument
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	return decoder.Decode(v)
 }
 
 // jsonOf returns the JSON of a value in its place, or nil after an error.
