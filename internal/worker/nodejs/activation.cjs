@@ -22,6 +22,8 @@ function checkPlain(value, path, levels = MAX_DEPTH) {
   const prototype = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== Array.prototype && prototype !== null)
     throw new BadResult(`${path} is of type ${value.constructor?.name}, which JSON cannot restore when the actor's state is loaded; use plain objects, arrays, strings and numbers, or start the property's name with _ or # so that it is not stored`);
+  if (prototype === null)
+    warn(`an object without a prototype in ${/^this\.[^.[]*/.exec(path) ?? 'a stored map'} is loaded as an ordinary object, which inherits keys such as "constructor" and "__proto__"; add a prefix to keys that come from input`);
   const names = Object.keys(value);
   if (Array.isArray(value) && names.length && names[names.length - 1] !== String(value.length - 1) && !/^\d+$/.test(names[names.length - 1]))
     warn(`the named properties of an array in ${/^this\.[^.[]*/.exec(path)} are not stored; use an object instead`);

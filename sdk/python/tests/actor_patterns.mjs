@@ -67,6 +67,12 @@ export class InitReader extends Pattern {
   get() { return this._view.rows.length; }
 }
 /** @actor */
+export class NoPrototype extends Pattern {
+  words = Object.create(null);
+  bump() { this.words.constructor = (this.words.constructor ?? 0) + 1; }
+  get() { return this.words.constructor; }
+}
+/** @actor */
 export class InitWriter extends Rows {
   #index = new Index(this.rows);
   bump() { this.#index.first().n++; }

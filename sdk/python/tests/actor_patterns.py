@@ -132,6 +132,21 @@ class InitReader(Pattern):
 
 
 @actor
+class Deleted(Pattern):
+    def __init__(self):
+        self.n, self.is_new = 0, True
+
+    def bump(self):
+        if hasattr(self, "is_new"):
+            del self.is_new
+            self.n = 0
+        self.n += 1
+
+    def get(self):
+        return self.n
+
+
+@actor
 class InitWriter(Pattern):
     def __init__(self):
         self.rows = []

@@ -23,7 +23,7 @@ from deployment import BIN, Deployment
 import actor_patterns
 
 from elasticcode import Actor, RemoteError, Socket, testing
-from elasticcode._durable import _warnings
+from elasticcode._durable import _inspection, _warnings
 from elasticcode._testing import _faults, _project, _search
 
 
@@ -96,6 +96,7 @@ class InPython(AnyLanguage):
         "CachedProp": "CachedProp.by_id contains an object that occurs twice",
         "InitReader": "self._sum does not see the changes of InitReader.rows",
         "InitWriter": "changed self._sum, which __init__ linked to self.rows",
+        "Deleted": "the deletion of Deleted.is_new is not stored",
         "Prop": "Prop.n is not stored",
         "DictSub": "DictSub inherits from dict are not stored",
         "Extra": "Row.n in Extra.row is not stored",
@@ -174,6 +175,33 @@ class Locally(InPython, Local):
         self.assertIn("Control.rows is not stored, because it was made between methods", self.log_of(None))
 
 
+class BetweenInspections(Local):
+    """A worker inspects only a sample of calls, and takes a faster path for the others."""
+
+    edition = 1
+    run_actor = AnyLanguage.run_actor
+
+    def stop_inspecting(self) -> None:
+        patch = mock.patch.object(_inspection.Inspector, "begin", lambda inspector, _: setattr(inspector, "is_due", False))
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    def test_writes_through_an_index_are_stored(self) -> None:
+        self.stop_inspecting()
+        for name in ("Control", "CachedPriv", "Lru", "TwoLists", "TwoLists200"):
+            self.assertEqual(self.run_actor(name, [["bump"]] * 3 + [["get"]], False)[0][-1], 3, name)
+
+    def test_an_object_that_occurs_twice_is_copied(self) -> None:
+        self.stop_inspecting()
+        self.assertEqual(self.run_actor("Versions", [["save"], ["edit"]], False)[0], [None, [1, 0]])
+
+    def test_a_known_object_of_the_module_is_copied(self) -> None:
+        calls = [["reset", "", True], ["add"]] * 2
+        self.run_actor("Template", calls, False)
+        self.stop_inspecting()
+        self.assertEqual(self.run_actor("Template", calls, False)[0], [None, 1] * 2)
+
+
 class LocallyInEdition3(Local):
     edition = 3
 
@@ -220,6 +248,7 @@ class InNodeJS(AnyLanguage, Deployed):
         "NoAwait": "still reading NoAwait.m",
         "HasNoAwait": "still reading HasNoAwait.m",
         "MapCache": "a value of MapCache.m is not stored",
+        "NoPrototype": "without a prototype in this.words",
         "Timer": "Timer.n is not stored",
         "LateWrite": "LateWrite.m was used after its method had returned",
         "Accessor": "Accessor.n is not stored",

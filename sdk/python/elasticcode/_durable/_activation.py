@@ -150,7 +150,7 @@ class Activation:
             originals.loading = False
 
     def _assign(self, stored: dict[str, Any]) -> None:
-        has_tags = not self._has_run or b"$" in self.state and _TAG in self.state  # one byte is much faster to find
+        has_tags = not self._has_run or ord("$") in self.state and _TAG in self.state  # one byte is much faster to find
         loaded = stored if self._declared is None else self._declared.read(stored, self._durable, has_tags)
         had_unknown, self._encode = self._encode is not self._encode_declared, self._encode_declared
         attributes = vars(self.instance)
@@ -216,6 +216,8 @@ class Activation:
             unchanged = not writes.finish(self.instance) and unchanged
             if self._has_references():
                 writes.detach(self._watch())
+        if not public.keys() >= self._names:
+            self._warn_about_deleted(public)
         if self._detached is not None:
             self._detached.check(self.instance, public, draft.data != self.state)
         if not unchanged and len(draft.data) > SHALLOW_BYTES:
@@ -224,6 +226,10 @@ class Activation:
             self._inspector.check(public, lambda name: self._read_back(name, public[name]))
         self.state = draft.data
         return None if unchanged else draft.send(self._store)
+
+    def _warn_about_deleted(self, public: dict[str, Any]) -> None:
+        for name in sorted(self._names - public.keys() - vars(self.instance).keys() - self._slots.unstored):
+            warn(f"the deletion of {type(self.instance).__name__}.{name} is not stored, because the next method gets the value from __init__ again; assign None instead")
 
     def _filled_caches(self, data: bytes) -> bool:
         """Reports whether a reader has changed only slots and class-level dicts, which programs use as caches."""

@@ -68,6 +68,29 @@ def _occurrences(level: list[Any], equals_json: bool) -> tuple[list[Any], dict[i
     return occurrences, found, is_json
 
 
+def tree_in_use(owner: dict[str, Any], key: str) -> set[int] | None:
+    """A faster form of Parts for a value that equals decoded JSON without tags.
+
+    Returns the IDs of all its parts if other code uses any of them, and otherwise an empty set.
+    Returns None if a part occurs twice, or is neither a list nor a dict.
+    """
+    parts: list[Any] = [[]]  # the first has no parent, and shows the usual reference count
+    level = [owner[key]]
+    while level:
+        if not _JSON.issuperset(map(type, level)):
+            level = [value for value in level if type(value) not in SCALARS]
+            if not _JSON.issuperset(map(type, level)):
+                return None
+        parts += level
+        level = get_referents(*filter(is_tracked, level))
+    counts = map(count_references, parts)
+    if (next(counts) + 1) * (len(parts) - 1) == sum(counts):
+        return set()
+    del parts[0]
+    ids = set(map(id, parts))
+    return ids if len(ids) == len(parts) else None
+
+
 class Parts:
     """The parts of the values that a dict has for some keys."""
 

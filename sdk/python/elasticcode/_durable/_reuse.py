@@ -8,7 +8,7 @@ from __future__ import annotations
 from ._inspection import warn_about_repeat
 from ._merger import Merger
 from ._owners import module_objects, private_owner
-from ._parts import Parts, snapshot
+from ._parts import Parts, snapshot, tree_in_use
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -33,7 +33,16 @@ class Reuse:
         is_json means that the loaded value needed no conversion.
         """
         equals_json = is_json and not self._has_tags and _are_equal(previous[name], loaded[name])
-        parts, merger = Parts(previous, [name], equals_json), self._merger
+        merger = self._merger
+        if equals_json and not self._inspector.is_due and (ids := tree_in_use(previous, name)) is not None:
+            if not ids:
+                return False
+            known = self._inspector.known
+            if self._has_references and self._inspector.method not in known.sharing and ids.isdisjoint(known.module_ids) and ids.isdisjoint(merger.taken):
+                merger.taken = merger.taken | ids if merger.taken else ids
+                loaded[name] = previous[name]
+                return True
+        parts = Parts(previous, [name], equals_json)
         if not (used := parts.used()):
             return False  # no code could notice a difference
         place = f"{type(self._instance).__name__}.{name}"
