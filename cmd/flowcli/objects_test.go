@@ -295,6 +295,7 @@ var systemFields = map[string]string{
 	"join-token.scheduler":          "add has its own flag, --scheduler",
 	"join-token.value":              "add has its own flag, --from-file",
 	"join-token.ends":               "add has its own flag, --for",
+	"join-token.processor":          "add has its own flag, --processor",
 	"join-token.max_nodes":          "add has its own flag, --max-nodes",
 	"join-token.sealed":             "set by the node",
 	"join-token.fingerprint":        "set by the node",
