@@ -38,15 +38,10 @@ func (s *spawning) spawnExternal(cmd *cobra.Command) error {
 	return s.print()
 }
 
-// setExternalPrefix sets the prefix of a processor that has no code yet. Nodes that have loaded the app
-// would not follow a change.
+// setExternalPrefix sets the prefix of a processor that has no code yet.
 func (s *spawning) setExternalPrefix(ctx context.Context) error {
 	o, p := s.processor, s.processor.GetProcessor()
 	if p.AppPrefix != s.prefix {
-		if p.ResolvedCommit != "" {
-			return messages.Errorf(messages.Conflict, "spawn", "processor "+o.Name, "cannot change the prefix, because the app is already deployed").
-				WithHint("create another processor, and set its prefix before you start its nodes")
-		}
 		p.AppPrefix = s.prefix
 		if _, err := s.net.Update(ctx, &messages.UpdateRequest{Kind: o.Kind, Name: o.Name, Object: o, Fields: []string{"processor.app_prefix"}}); err != nil {
 			return err

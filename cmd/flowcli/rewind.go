@@ -129,6 +129,9 @@ func (r *rewinder) many(cmd *cobra.Command, net *client.Client, wanted *callQuer
 		err = r.each(ctx, net, selected, false, &done, func(id string) { fmt.Fprintln(r.c.out, id) })
 		r.c.notef("%s rewound, %d only upgraded, %d skipped", display.Counted(done.rewound, "call"), done.upgraded, done.skipped)
 	}
+	if len(selected) == 0 && planned.skipped > 0 {
+		r.c.notef("the skipped calls are already on the current code; deploy the fix first, or rewind a call by its ID")
+	}
 	if err == nil && done.failed > 0 {
 		return messages.Errorf(messages.Conflict, "rewind", "calls", "%s could not be rewound", display.Counted(done.failed, "call")).WithHint("fix the cause, and repeat the command")
 	}

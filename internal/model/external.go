@@ -79,6 +79,10 @@ func (c *change) checkExternalUpdate(op string, old, fresh *messages.Object, fie
 		if refusal := checkIsApp(op, old); refusal != nil {
 			return refusal
 		}
+		if before.ResolvedCommit != "" && before.AppPrefix != after.AppPrefix { // nodes that have loaded the app would not follow
+			return messages.Errorf(messages.Conflict, op, old.Name, "cannot change the prefix, because the app is already deployed").
+				WithHint("create another processor, and set its prefix before you start its nodes")
+		}
 		return keepCode(op, before, fresh)
 	case before.RunsExternally():
 		// The version cannot serve during the build, because the slots move to other nodes.

@@ -130,7 +130,7 @@ func (c *change) chooseCanary(s *versionSet) {
 	c.endCanary(s)
 }
 
-// startVersionCanary reports whether a version has started as a canary. Otherwise its record says why not.
+// startVersionCanary reports whether a version has started as a canary. Otherwise its record has the reason.
 func (c *change) startVersionCanary(s *versionSet, v *messages.StoredVersion) bool {
 	o := s.processor
 	m, refusal := c.allowedManifest(o, storedManifest(c, o.Id, v))

@@ -70,7 +70,7 @@ func installedProgram(dir, name string) (*InstalledApp, error) {
 }
 
 // mainPackage returns the folder of a program's main package within its module, so that flowcli can find
-// the source. If the program does not record that folder, its own name stands in.
+// the source. If the program does not record that folder, its own name is used.
 func mainPackage(program string) string {
 	if info, err := buildinfo.ReadFile(program); err == nil && info.Main.Path != "" {
 		if folder, ok := strings.CutPrefix(info.Path, info.Main.Path); ok {

@@ -101,7 +101,7 @@ func (p *Processor) VersionLoad(index uint16) (version string, leases int) {
 	return p.Config.Versions[s.version], s.leases
 }
 
-// Availability says whether a version has a slot for another call.
+// Availability reports whether a version has a slot for another call.
 type Availability int
 
 // The values of Availability.
