@@ -34,7 +34,9 @@ function keyboard(page: Page): User {
       const key = await handle.evaluate((element) => {
         if (!element.isConnected || element.matches(":disabled")) return "stale";
         if (element.matches(":focus")) return "";
-        return document.activeElement && element.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING ? "Shift+Tab" : "Tab";
+        const root = element.getRootNode();
+        const place = root instanceof ShadowRoot ? root.host : element; // nodes in different trees have an arbitrary order
+        return document.activeElement && place.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING ? "Shift+Tab" : "Tab";
       });
       if (!key) return;
       if (key === "stale") handle = await find();
