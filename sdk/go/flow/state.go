@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"strings"
 
-	"github.com/elasticcode/flow/sdk/go/internal/loss"
 	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
@@ -42,7 +41,7 @@ func decodeState(blobs blobStore, t reflect.Type, s *state) error {
 	}
 	if checked := checkedStates.take(t, s.stored); checked != nil {
 		s.value = checked
-	} else if err := loss.DecodeValid(s.stored, s.value); err != nil {
+	} else if err := schema.DecodeValid(s.stored, s.value); err != nil {
 		return rejectf(ErrBadValue, "cannot decode the actor's state: %v", err)
 	}
 	return nil
@@ -50,7 +49,7 @@ func decodeState(blobs blobStore, t reflect.Type, s *state) error {
 
 // check is checkValue for a state. It saves the decoded copy for the next method.
 func (s state) check(blobs blobStore, by reader, text raw) error {
-	found, decoded := loss.In(s.value, text)
+	found, decoded := schema.Losses(s.value, text)
 	if _, ok := decoded.(json.Unmarshaler); ok {
 		checkedStates.put(text, decoded)
 	}

@@ -7,7 +7,6 @@ import (
 	"reflect"
 	"unicode/utf8"
 
-	"github.com/elasticcode/flow/sdk/go/internal/loss"
 	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
@@ -119,7 +118,7 @@ func decode(blobs blobStore, what string, text []byte, v any) (err error) {
 	if err != nil {
 		return rejectf(ErrBadValue, "cannot decode %s: %v", what, err)
 	}
-	if problem := loss.Ignored(reflect.TypeOf(v), text); problem != "" {
+	if problem := schema.Ignored(reflect.TypeOf(v), text); problem != "" {
 		return rejectf(ErrBadValue, "cannot decode %s: %s", what, problem)
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/sdk/go/internal/loss"
+	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
 // A reader says which code decodes a value.
@@ -23,22 +23,22 @@ const (
 // checkValue reports what JSON changes in a value. Most findings are warnings, because the reader may
 // not need that part.
 func checkValue(blobs blobStore, by reader, what string, v any, text raw) error {
-	found, _ := loss.In(v, text)
+	found, _ := schema.Losses(v, text)
 	return reportFindings(blobs, by, what, v, text, found)
 }
 
-func reportFindings(blobs blobStore, by reader, what string, v any, text raw, found []loss.Finding) error {
+func reportFindings(blobs blobStore, by reader, what string, v any, text raw, found []schema.Finding) error {
 	var unreadable error
-	if by != anyLanguage && slices.ContainsFunc(found, func(f loss.Finding) bool { return f.Kind == loss.Unreadable }) {
+	if by != anyLanguage && slices.ContainsFunc(found, func(f schema.Finding) bool { return f.Kind == schema.Unreadable }) {
 		unreadable = tryDecoding(reflect.TypeOf(v).Elem(), text)
 	}
 	for _, f := range found {
 		switch {
-		case f.Kind == loss.Opaque:
+		case f.Kind == schema.OpaqueMessage:
 			return rejectf(ErrBadResult, "cannot encode %s: %s", what, f.Text)
-		case f.Kind == loss.Unreadable && unreadable != nil && by == nextMethod:
+		case f.Kind == schema.Unreadable && unreadable != nil && by == nextMethod:
 			return rejectf(ErrBadResult, "%s could not be loaded again (%v): %s", what, unreadable, f.Text)
-		case f.Kind == loss.Changed, f.Kind == loss.Unreadable && unreadable != nil, f.Kind == loss.Nanoseconds && by == anyLanguage:
+		case f.Kind == schema.Changed, f.Kind == schema.Unreadable && unreadable != nil, f.Kind == schema.Nanoseconds && by == anyLanguage:
 			blobs.warn(what, f.Text)
 		}
 	}
@@ -88,18 +88,18 @@ func (b *clientBlobs) warn(what, problem string) {
 func (a app) warnings() (all []string) {
 	var set warningSet
 	for _, name := range slices.Sorted(maps.Keys(a)) {
-		add := func(what string, t reflect.Type, kinds ...loss.Kind) {
-			for _, f := range loss.Declared(t) {
+		add := func(what string, t reflect.Type, kinds ...schema.LossKind) {
+			for _, f := range schema.DeclaredLosses(t) {
 				if slices.Contains(kinds, f.Kind) && set.isNew(f.Text) {
 					all = append(all, name+": in "+what+", "+f.Text)
 				}
 			}
 		}
 		f := a[name]
-		add("the input", f.in, loss.Opaque, loss.Nanoseconds, loss.Unsupported, loss.Unreadable)
-		add("the result", f.out, loss.Opaque, loss.Nanoseconds, loss.Unsupported)
+		add("the input", f.in, schema.OpaqueMessage, schema.Nanoseconds, schema.Unsupported, schema.Unreadable)
+		add("the result", f.out, schema.OpaqueMessage, schema.Nanoseconds, schema.Unsupported)
 		if f.state != nil {
-			add("the actor's state", f.state, loss.Unsupported, loss.Unreadable)
+			add("the actor's state", f.state, schema.Unsupported, schema.Unreadable)
 		}
 	}
 	return all

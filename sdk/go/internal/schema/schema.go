@@ -1,4 +1,5 @@
-// Package schema describes how encoding/json represents Go types.
+// Package schema describes how encoding/json represents Go types, and finds the parts of a value that
+// it would drop or change.
 package schema
 
 import (

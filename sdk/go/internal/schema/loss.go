@@ -1,5 +1,4 @@
-// Package loss finds the parts of a Go value that encoding/json would drop or change.
-package loss
+package schema
 
 import (
 	"bytes"
@@ -9,37 +8,37 @@ import (
 	"time"
 )
 
-// A Kind says what happens to a part of a value.
-type Kind int
+// A LossKind says what happens to a part of a value.
+type LossKind int
 
 // The kinds of findings.
 const (
-	Changed     Kind = iota // it arrives with another value
-	Unreadable              // it probably does not decode into its own type
-	Opaque                  // it is a protobuf message whose content is lost
-	Nanoseconds             // it is a time.Duration, which other languages misread
-	Unsupported             // its type has no JSON
+	Changed       LossKind = iota // it arrives with another value
+	Unreadable                    // it probably does not decode into its own type
+	OpaqueMessage                 // it is a protobuf message whose content is lost
+	Nanoseconds                   // it is a time.Duration, which other languages misread
+	Unsupported                   // its type has no JSON
 )
 
 // A Finding describes a part by its type or field. It never contains data.
 type Finding struct {
-	Kind Kind
+	Kind LossKind
 	Text string
 }
 
 const (
-	maxDepth = 10_000 // that encoding/json decodes
+	maxJSONDepth = 10_000 // that encoding/json decodes
 
 	interfaceText = " is an interface, which JSON cannot restore; declare a concrete type, such as a string for an error"
 	opaqueText    = " is a protobuf message of the opaque API, whose unexported fields JSON would lose; convert it with protojson, and declare a json.RawMessage"
 	durationText  = " is sent as nanoseconds, but Python reads and writes a timedelta as seconds; send seconds, or if only Go reads it, declare your own type, as in `type Wait time.Duration`"
 )
 
-// In returns the distinct findings in a value whose JSON is text. It decodes only the parts that have
+// Losses returns the distinct findings in a value whose JSON is text. It decodes only the parts that have
 // their own JSON methods, and skips the types that cannot change.
 //
 // If it has decoded the whole text and found nothing, decoded is a pointer to that copy.
-func In(v any, text []byte) (found []Finding, decoded any) {
+func Losses(v any, text []byte) (found []Finding, decoded any) {
 	s := search{text: text}
 	if v != nil {
 		s.visit(reflect.ValueOf(v), "", 0)
@@ -63,13 +62,13 @@ type search struct {
 	text    []byte // the JSON of the whole value
 	found   []Finding
 	seen    []site
-	decoded any // see In
+	decoded any // see Losses
 }
 
 type site struct{ place, problem string }
 
 // add records a problem of a struct's field, or of a type if place is empty.
-func (s *search) add(kind Kind, place string, t reflect.Type, problem string) {
+func (s *search) add(kind LossKind, place string, t reflect.Type, problem string) {
 	if place == "" {
 		place = t.String()
 	}
@@ -83,7 +82,7 @@ func (s *search) visit(v reflect.Value, place string, depth int) {
 	t := v.Type()
 	switch p := planOf(t); {
 	case p.exact:
-	case depth >= maxDepth:
+	case depth >= maxJSONDepth:
 		s.add(Unreadable, place, t, " is nested too deeply; use a slice")
 	case t == durationType:
 		if !v.IsZero() {

@@ -1,17 +1,15 @@
-package loss
+package schema
 
 import (
 	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
-
-	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
-// Declared returns the findings that follow from a type alone. They also affect the values that other
-// languages send, which [In] never sees.
-func Declared(t reflect.Type) []Finding { return planOf(t).declared }
+// DeclaredLosses returns the findings that follow from a type alone. They also affect the values that other
+// languages send, which [Losses] never sees.
+func DeclaredLosses(t reflect.Type) []Finding { return planOf(t).declared }
 
 func (s *search) visitType(t reflect.Type, place string, seen map[reflect.Type]bool) {
 	switch kind := t.Kind(); {
@@ -38,20 +36,20 @@ func (s *search) visitType(t reflect.Type, place string, seen map[reflect.Type]b
 }
 
 func isKey(t reflect.Type) bool {
-	return t.Kind() == reflect.String || t.Kind() >= reflect.Int && t.Kind() <= reflect.Uintptr || isCustom(schema.Indirect(t))
+	return t.Kind() == reflect.String || t.Kind() >= reflect.Int && t.Kind() <= reflect.Uintptr || hasOwnForm(Indirect(t))
 }
 
 // Ignored describes an opaque protobuf message in t for which JSON has content, or returns "".
 func Ignored(t reflect.Type, text []byte) string {
 	var v any
-	if !slices.ContainsFunc(Declared(t), func(f Finding) bool { return f.Kind == Opaque }) || json.Unmarshal(text, &v) != nil {
+	if !slices.ContainsFunc(DeclaredLosses(t), func(f Finding) bool { return f.Kind == OpaqueMessage }) || json.Unmarshal(text, &v) != nil {
 		return ""
 	}
 	return ignored(t, v)
 }
 
 func ignored(t reflect.Type, v any) (text string) {
-	if t = schema.Indirect(t); unmarshals(t) {
+	if t = Indirect(t); unmarshals(t) {
 		return ""
 	}
 	elements, _ := v.([]any)
@@ -65,7 +63,7 @@ func ignored(t reflect.Type, v any) (text string) {
 		}
 		if i >= 0 {
 			text = max(text, ignored(fields[i].t, member))
-		} else if i := slices.IndexFunc(fields, func(f field) bool { return f.kind == Opaque }); i >= 0 {
+		} else if i := slices.IndexFunc(fields, func(f field) bool { return f.kind == OpaqueMessage }); i >= 0 {
 			return fields[i].place + opaqueText
 		}
 	}

@@ -1,4 +1,4 @@
-package loss
+package schema
 
 import (
 	"bytes"

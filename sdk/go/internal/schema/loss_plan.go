@@ -1,4 +1,4 @@
-package loss
+package schema
 
 import (
 	"cmp"
@@ -9,8 +9,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/elasticcode/flow/sdk/go/internal/schema"
 )
 
 const flowPackage = "github.com/elasticcode/flow/sdk/go/flow"
@@ -29,7 +27,7 @@ type plan struct {
 	marshals bool // it writes its own JSON
 	custom   bool // it or its keys have methods to marshal or unmarshal
 	fields   []field
-	declared []Finding // see Declared
+	declared []Finding // see DeclaredLosses
 }
 
 // A field belongs to a struct, or to one that it embeds.
@@ -40,7 +38,7 @@ type field struct {
 	tagged              bool
 	omitEmpty, omitZero bool
 	exact               bool // as in plan
-	kind                Kind
+	kind                LossKind
 	problem             string // applies unless the field is empty
 }
 
@@ -50,16 +48,12 @@ func planOf(t reflect.Type) *plan {
 	}
 	var s search
 	s.visitType(t, "", map[reflect.Type]bool{})
-	p := &plan{exact: isExact(t, map[reflect.Type]bool{}), marshals: marshals(t), custom: isCustom(t), fields: fieldsOf(t), declared: s.found}
+	p := &plan{exact: isExact(t, map[reflect.Type]bool{}), marshals: marshals(t), custom: hasOwnForm(t), fields: fieldsOf(t), declared: s.found}
 	for i, f := range p.fields {
 		p.fields[i].exact = f.problem == "" && isExact(f.t, map[reflect.Type]bool{})
 	}
 	plans.Store(t, p)
 	return p
-}
-
-func implements[I any](t reflect.Type) bool {
-	return reflect.PointerTo(t).Implements(reflect.TypeFor[I]())
 }
 
 func marshals(t reflect.Type) bool {
@@ -70,12 +64,8 @@ func unmarshals(t reflect.Type) bool {
 	return implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t)
 }
 
-func isCustom(t reflect.Type) bool {
-	return marshals(t) || unmarshals(t) || t.Kind() == reflect.Map && (isCustom(schema.Indirect(t.Key())) || t.Key().Kind() == reflect.Interface)
-}
-
-func hasElem(t reflect.Type) bool {
-	return slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map}, t.Kind())
+func hasOwnForm(t reflect.Type) bool {
+	return marshals(t) || unmarshals(t) || t.Kind() == reflect.Map && (hasOwnForm(Indirect(t.Key())) || t.Key().Kind() == reflect.Interface)
 }
 
 // isExact computes plan.exact. A recursive type is not exact, because its values can be too deep.
@@ -86,7 +76,7 @@ func isExact(t reflect.Type, known map[reflect.Type]bool) bool {
 	switch known[t] = false; {
 	case t == reflect.TypeFor[json.RawMessage](), t.PkgPath() == "sync", t.PkgPath() == flowPackage && slices.Contains([]string{"Bytes", "File", "None"}, t.Name()):
 		known[t] = true
-	case t == durationType, t == numberType, t.Kind() == reflect.Interface, isCustom(t):
+	case t == durationType, t == numberType, t.Kind() == reflect.Interface, hasOwnForm(t):
 	case hasElem(t):
 		known[t] = isExact(t.Elem(), known)
 	default:
@@ -119,14 +109,14 @@ func appendFields(fields []field, index []int, chain []reflect.Type) []field {
 	isMessage = isMessage && implements[interface{ ProtoMessage() }](t)
 	for i := range t.NumField() {
 		declared := t.Field(i)
-		tag, inner := strings.Split(declared.Tag.Get("json"), ","), schema.Indirect(declared.Type)
+		tag, inner := strings.Split(declared.Tag.Get("json"), ","), Indirect(declared.Type)
 		f := field{index: append(slices.Clip(index), i), t: declared.Type, place: cmp.Or(t.Name(), "struct") + "." + declared.Name}
 		embedded := declared.Anonymous && inner.Kind() == reflect.Struct
 		switch {
 		case declared.Tag.Get("json") == "-", declared.Name == "_", inner.PkgPath() == "sync":
 			continue
 		case isMessage && strings.HasPrefix(declared.Name, "xxx_hidden_"):
-			f.place, f.kind, f.problem = t.String(), Opaque, opaqueText
+			f.place, f.kind, f.problem = t.String(), OpaqueMessage, opaqueText
 		case isMessage && !declared.IsExported():
 			continue
 		case embedded && tag[0] == "" && slices.Contains(chain, inner):
