@@ -39,7 +39,7 @@ func TestSwarmHasWorkerNodesInSomeRuns(t *testing.T) {
 		if o.Workers > 0 {
 			with++
 		}
-		if o.Workers == 0 && slices.ContainsFunc(o.Faults, isPoolKind) || o.Workers > 0 && slices.Contains(o.Faults, operationVersion) {
+		if pool := o.Workers + o.External; pool == 0 && slices.ContainsFunc(o.Faults, isPoolKind) || pool > 0 && slices.Contains(o.Faults, operationVersion) {
 			t.Errorf("seed %d has %d worker nodes and the kinds %v", seed, o.Workers, o.Faults)
 		}
 	}

@@ -25,6 +25,7 @@ var formats = []pebble.FormatMajorVersion{
 	pebble.FormatValueSeparation, // 9
 	pebble.FormatValueSeparation, // 10
 	pebble.FormatValueSeparation, // 11
+	pebble.FormatValueSeparation, // 12
 }
 
 // formatOf returns the format for a feature level. Levels past the table use its last format.
