@@ -32,3 +32,13 @@ func TestCheckCanaries(t *testing.T) {
 		}
 	}
 }
+
+func TestTheLedgerPassesOnEachConfigurationOnce(t *testing.T) {
+	l := followLog(nil)
+	for _, seq := range []uint64{1, 2, 1} {
+		l.command(&messages.Deliver{Seq: seq, Type: uint32(messages.CommandConfigureProcessor)}, nil)
+	}
+	if len(l.events) != 2 {
+		t.Errorf("got the events %v, want two", l.events)
+	}
+}

@@ -33,6 +33,8 @@ type ledger struct {
 	losses  map[attemptName]loss
 	broken  []Violation
 	events  []audit.Event // for the checkers that build on the ledger
+
+	configured uint64 // the position of the last ConfigureProcessor in the model's stream
 }
 
 type slotName struct{ session, slot string }
@@ -95,8 +97,13 @@ func (l *ledger) wrong(promise, format string, args ...any) {
 
 func (l *ledger) command(m proto.Message, reply *messages.Reply) {
 	if d, ok := m.(*messages.Deliver); ok {
-		for _, inner := range unpack(d) {
+		for i, inner := range unpack(d) {
 			switch inner.(type) {
+			case *messages.ConfigureProcessor: // a repeated one changes nothing
+				if seq := d.Seq + uint64(i); seq > l.configured && reply.GetError().GetOp() != "deliver" {
+					l.configured = seq
+					l.configure(inner)
+				}
 			case *messages.Answer, *messages.Ask: // the checkers ignore a repeated one
 				if reply.GetError().GetOp() != "deliver" {
 					l.emit(inner)
@@ -161,6 +168,7 @@ func (l *ledger) configure(m proto.Message) {
 		l.emit(m)
 	case *messages.ConfigureProcessor:
 		l.most[m.Processor] = int(m.Concurrency)
+		l.emit(m)
 	case *messages.RemoveProcessor:
 		for _, name := range sortedSlots(l.slots) {
 			if l.slots[name].processor == m.Processor {
