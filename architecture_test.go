@@ -16,14 +16,14 @@ import (
 const modulePath = "github.com/elasticcode/flow"
 
 // vocabulary is what everybody may import.
-var vocabulary = []string{"messages", "internal/kv", "internal/outbox", "internal/storedtext", "internal/fault/plant"}
+var vocabulary = []string{"messages", "internal/state/kv", "internal/state/outbox", "internal/state/storedtext", "internal/fault/plant"}
 
 // pure is what the shells may read besides: state machines, which other pure
 // packages do not know.
-var pure = []string{"internal/partition", "internal/model", "internal/access"}
+var pure = []string{"internal/state/partition", "internal/state/model", "internal/state/access"}
 
 // shells do the work of the world. They meet in node, and nowhere else.
-var shells = []string{"cluster", "raftstore", "actors", "internal/worker", "internal/source", "internal/api", "client", "internal/sink", "internal/ingest"}
+var shells = []string{"cluster", "raftstore", "actors", "internal/worker", "internal/code", "internal/api", "client", "internal/connectors/sink", "internal/connectors/ingest"}
 
 // concurrency is what goroutines have in common that wait for each other. Pure packages start none.
 var concurrency = []string{"internal/conc/wake", "internal/conc/pool", "internal/conc/batch"}
@@ -31,21 +31,21 @@ var concurrency = []string{"internal/conc/wake", "internal/conc/pool", "internal
 // rules says what of the house each of its rooms may import besides its own
 // subpackages. A room that is not listed may not be built: give it a rule.
 func rules() map[string][]string {
-	everything := slices.Concat(vocabulary, concurrency, pure, shells, []string{"internal/blob", "internal/archive", "internal/archive/backup", "internal/archive/bucket", "internal/archive/continuous", "internal/archive/restore", "internal/discovery", "internal/calendar", "internal/calendar/planner", "internal/signature", "internal/builtin", "internal/broker", "internal/node", "sim", "internal/fault/buggify"})
+	everything := slices.Concat(vocabulary, concurrency, pure, shells, []string{"internal/blob", "internal/archive", "internal/archive/backup", "internal/archive/bucket", "internal/archive/continuous", "internal/archive/restore", "internal/discovery", "internal/calendar", "internal/calendar/planner", "internal/signature", "internal/connectors/builtin", "internal/connectors/broker", "internal/node", "sim", "internal/fault/buggify"})
 	r := map[string][]string{
 		"":         everything, // the tests in the root
 		"messages": nil,
 		// ui is files for browsers, and the types of the API for them.
 		"ui": {"messages"},
 		// sdk/python is the Python package as files: workers have it, and flowcli hands it out.
-		"sdk/python":          nil,
-		"sdk/typescript":      nil,
-		"internal/kv":         nil,
-		"internal/conc/wake":  nil,
-		"internal/conc/pool":  nil,
-		"internal/conc/batch": nil,
-		"internal/outbox":     {"messages", "internal/kv", "internal/fault/plant"},
-		"internal/storedtext": {"messages"},
+		"sdk/python":                nil,
+		"sdk/typescript":            nil,
+		"internal/state/kv":         nil,
+		"internal/conc/wake":        nil,
+		"internal/conc/pool":        nil,
+		"internal/conc/batch":       nil,
+		"internal/state/outbox":     {"messages", "internal/state/kv", "internal/fault/plant"},
+		"internal/state/storedtext": {"messages"},
 		// internal/worker/python is the source reader for Python as a file.
 		"internal/worker/python": nil,
 		// plant is mistakes that tests put into the program.
@@ -75,19 +75,19 @@ func rules() map[string][]string {
 		// calendar is what cron lines and zones mean: the API checks them, nodes ask when.
 		"internal/calendar": {"messages"},
 		// planner computes the ticks of a partition's named schedules.
-		"internal/calendar/planner": {"messages", "internal/kv", "internal/calendar", "internal/partition"},
+		"internal/calendar/planner": {"messages", "internal/state/kv", "internal/calendar", "internal/state/partition"},
 		// signature verifies the webhooks that the API receives, and signs those that sinks send.
 		"internal/signature": {"messages"},
 		// storedrepo converts stored commits to git objects, for the API, the mirrors and flowcli.
-		"internal/storedrepo": {"messages"},
+		"internal/code/storedrepo": {"messages"},
 		// project reads the [tool.elasticcode] table, for nodes and flowcli.
-		"internal/project": {"messages"},
+		"internal/code/project": {"messages"},
 		// yamlpaste explains invalid compose and workflow files, for the API and flowcli.
 		"internal/yamlpaste": {"messages"},
 		// pydef is the only parser of signatures and annotations in Go.
-		"internal/pydef": {"messages"},
+		"internal/code/pydef": {"messages"},
 		// gosdk has the Go SDK as files, and builds programs with it.
-		"internal/gosdk": {"messages"},
+		"internal/code/gosdk": {"messages"},
 		// testports reserves ports for the nodes and servers that tests start.
 		"internal/testports": nil,
 	}
@@ -99,42 +99,42 @@ func rules() map[string][]string {
 	}
 	r["internal/blob"] = vocabulary
 	// The meta group stores clock gaps as a partition does.
-	r["internal/partition/state/gap"] = slices.Concat(vocabulary, []string{"internal/partition"})
-	for _, user := range []string{"internal/model", "internal/partition", "internal/node"} {
-		r[user] = slices.Concat(r[user], []string{"internal/partition/state/gap"})
+	r["internal/state/partition/state/gap"] = slices.Concat(vocabulary, []string{"internal/state/partition"})
+	for _, user := range []string{"internal/state/model", "internal/state/partition", "internal/node"} {
+		r[user] = slices.Concat(r[user], []string{"internal/state/partition/state/gap"})
 	}
 	// flowcli finds and runs code on the user's machine by the same rules as a node.
-	r["cmd/flowcli"] = append(r["cmd/flowcli"], "internal/source", "internal/worker")
+	r["cmd/flowcli"] = append(r["cmd/flowcli"], "internal/code", "internal/worker")
 	r["cluster"] = append(r["cluster"], "internal/discovery")
 	r["client"] = append(r["client"], "internal/discovery")
 	r["internal/worker"] = append(r["internal/worker"], "sdk/python", "sdk/typescript")
-	r["internal/source"] = append(r["internal/source"], "sdk/python", "internal/worker/python", "internal/builtin/catalog")
+	r["internal/code"] = append(r["internal/code"], "sdk/python", "internal/worker/python", "internal/connectors/builtin/catalog")
 	// The tests of expr run workflows in a partition, and those of builtin use the node's end of the
 	// worker protocol and the sinks' test servers.
-	r["internal/expr"] = []string{"messages", "internal/partition"}
-	r["internal/builtin"] = []string{"messages", "internal/expr", "internal/builtin/catalog", "internal/worker", "internal/sink", "internal/blob"}
-	r["internal/builtin/catalog"] = []string{"messages"}
+	r["internal/connectors/expr"] = []string{"messages", "internal/state/partition"}
+	r["internal/connectors/builtin"] = []string{"messages", "internal/connectors/expr", "internal/connectors/builtin/catalog", "internal/worker", "internal/connectors/sink", "internal/blob"}
+	r["internal/connectors/builtin/catalog"] = []string{"messages"}
 	r["internal/api"] = append(r["internal/api"], "internal/calendar", "internal/signature")
 	for _, user := range []string{"internal/api", "actors", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/builtin/catalog")
+		r[user] = append(r[user], "internal/connectors/builtin/catalog")
 	}
-	r["internal/sink"] = append(r["internal/sink"], "internal/signature")
+	r["internal/connectors/sink"] = append(r["internal/connectors/sink"], "internal/signature")
 	// The tests of the brokers' clients use the sinks' test servers.
-	r["internal/broker"] = []string{"messages", "internal/sink"}
-	for _, user := range []string{"internal/ingest", "internal/sink", "internal/builtin"} {
-		r[user] = append(r[user], "internal/broker")
+	r["internal/connectors/broker"] = []string{"messages", "internal/connectors/sink"}
+	for _, user := range []string{"internal/connectors/ingest", "internal/connectors/sink", "internal/connectors/builtin"} {
+		r[user] = append(r[user], "internal/connectors/broker")
 	}
-	for _, user := range []string{"internal/api", "internal/source", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/storedrepo", "internal/project", "internal/pydef")
+	for _, user := range []string{"internal/api", "internal/code", "cmd/flowcli"} {
+		r[user] = append(r[user], "internal/code/storedrepo", "internal/code/project", "internal/code/pydef")
 	}
 	for _, user := range []string{"internal/api", "cmd/flowcli"} {
 		r[user] = append(r[user], "internal/yamlpaste")
 	}
-	for _, user := range []string{"internal/node", "internal/sink", "sim", "cmd/bench"} {
+	for _, user := range []string{"internal/node", "internal/connectors/sink", "sim", "cmd/bench"} {
 		r[user] = slices.Concat(r[user], []string{"internal/testports"})
 	}
-	for _, user := range []string{"internal/source", "internal/worker", "cmd/flowcli", "cmd/bench", "sim"} {
-		r[user] = slices.Concat(r[user], []string{"internal/gosdk"})
+	for _, user := range []string{"internal/code", "internal/worker", "cmd/flowcli", "cmd/bench", "sim"} {
+		r[user] = slices.Concat(r[user], []string{"internal/code/gosdk"})
 	}
 	return r
 }
@@ -231,14 +231,14 @@ func foreignImports(r map[string][]string, p pkg) (wrong []string) {
 var subjects = []string{"requests", "apply", "values", "retention", "plugs", "calls", "gates", "queues", "schedules", "slots", "letters", "durable", "workflows", "sinks", "sources", "storedcode", "erasure"}
 
 func TestStoresOfAPartitionKnowNoCommands(t *testing.T) {
-	for _, p := range list(t, "./internal/partition/...") {
-		name := strings.TrimPrefix(strings.TrimPrefix(p.short(), "internal/partition"), "/")
+	for _, p := range list(t, "./internal/state/partition/...") {
+		name := strings.TrimPrefix(strings.TrimPrefix(p.short(), "internal/state/partition"), "/")
 		if name == "" || name == "partitiontest" || slices.Contains(subjects, name) {
 			continue
 		}
 		for _, imported := range p.Imports {
-			if to := (pkg{ImportPath: imported}).short(); to == "internal/partition" || slices.Contains(subjects, strings.TrimPrefix(to, "internal/partition/")) {
-				t.Errorf("internal/partition/%s imports %s: only packages with commands do, so that how a thing is kept is read by itself; if it has commands now, add it to subjects", name, to)
+			if to := (pkg{ImportPath: imported}).short(); to == "internal/state/partition" || slices.Contains(subjects, strings.TrimPrefix(to, "internal/state/partition/")) {
+				t.Errorf("internal/state/partition/%s imports %s: only packages with commands do, so that how a thing is kept is read by itself; if it has commands now, add it to subjects", name, to)
 			}
 		}
 	}
@@ -297,7 +297,7 @@ func TestSharedPackagesOfTheAPIKnowNoService(t *testing.T) {
 // simulated are packages that the simulated world runs as they are. It is built
 // for GOOS=wasip1, for which the stores do not compile: those stand behind
 // interfaces, in leaves that only node imports.
-var simulated = []string{"raftstore", "cluster", "actors", "internal/partition", "internal/model", "internal/api", "actors/leader", "actors/agent"}
+var simulated = []string{"raftstore", "cluster", "actors", "internal/state/partition", "internal/state/model", "internal/api", "actors/leader", "actors/agent"}
 
 var notSimulated = []string{"go.etcd.io/bbolt", "github.com/boltdb/bolt", "github.com/hashicorp/raft-boltdb", "github.com/hashicorp/raft-wal", "github.com/cockroachdb/pebble"}
 
@@ -338,8 +338,8 @@ func TestBreachesOfTheHouseAreFound(t *testing.T) {
 		allowed  bool
 	}{
 		{"cluster", "raftstore", false}, {"cluster", "cluster/gossip", true}, {"raftstore/boltlog", "raftstore", true},
-		{"internal/api", "internal/model", true}, {"internal/api", "internal/model/placement", true}, {"internal/model", "internal/partition", false}, {"internal/partition/state/mailbox", "internal/outbox", true}, {"internal/partition", "actors", false},
-		{"internal/node", "raftstore/boltlog", true}, {"actors", "internal/node", false}, {"messages", "internal/kv", false}, {"cmd/flowcli", "internal/api", false}, {"cmd/other", "messages", false},
+		{"internal/api", "internal/state/model", true}, {"internal/api", "internal/state/model/placement", true}, {"internal/state/model", "internal/state/partition", false}, {"internal/state/partition/state/mailbox", "internal/state/outbox", true}, {"internal/state/partition", "actors", false},
+		{"internal/node", "raftstore/boltlog", true}, {"actors", "internal/node", false}, {"messages", "internal/state/kv", false}, {"cmd/flowcli", "internal/api", false}, {"cmd/other", "messages", false},
 	} {
 		p := pkg{ImportPath: modulePath + "/" + test.from, XTestImports: []string{modulePath + "/" + test.to}}
 		if wrong := foreignImports(rules(), p); (len(wrong) == 0) != test.allowed {

@@ -35,7 +35,7 @@ var allowed = []string{
 // import is called, and costs little more than the build of the packages.
 func TestPurePackagesArePure(t *testing.T) {
 	args := []string{"-export", "-deps"}
-	roots := append([]string{"internal/outbox"}, pure...)
+	roots := append([]string{"internal/state/outbox"}, pure...)
 	for _, pattern := range there(roots) {
 		args = append(args, pattern+"/...")
 	}
@@ -44,7 +44,7 @@ func TestPurePackagesArePure(t *testing.T) {
 	for _, p := range list(t, args...) {
 		exports[p.ImportPath] = p.Export
 		top, _ := room(rules(), p.short())
-		if p.short() == "internal/partition/partitiontest" { // only tests import it
+		if p.short() == "internal/state/partition/partitiontest" { // only tests import it
 			continue
 		}
 		if !p.Standard && strings.HasPrefix(p.ImportPath, modulePath+"/") && slices.Contains(roots, top) {

@@ -23,7 +23,7 @@ func contentOf(t *testing.T, name string) string {
 func TestPackagesHaveTheVersion(t *testing.T) {
 	version := strings.TrimSpace(contentOf(t, "VERSION"))
 	field := regexp.MustCompile(`(?m)^(const Release = "|version: |version = "|__version__ = "|  "version": ")[\w.]+`)
-	for _, name := range []string{"internal/gosdk/gosdk.go", "sdk/go/internal/wire/release.go", "deploy/helm/flow/Chart.yaml", "sdk/python/pyproject.toml", "sdk/python/elasticcode/__init__.py", "sdk/typescript/elasticcode/package.json"} {
+	for _, name := range []string{"internal/code/gosdk/gosdk.go", "sdk/go/internal/wire/release.go", "deploy/helm/flow/Chart.yaml", "sdk/python/pyproject.toml", "sdk/python/elasticcode/__init__.py", "sdk/typescript/elasticcode/package.json"} {
 		text := contentOf(t, name)
 		switch want := field.ReplaceAllString(text, "${1}"+version); {
 		case !field.MatchString(text):

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/internal/partition/state/call"
-	"github.com/elasticcode/flow/internal/partition/state/metric"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/messages"
 )
 

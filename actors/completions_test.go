@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/internal/partition/state/metric"
+	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 )
 
 // snapshotAt returns a snapshot of the members "a b" with pairs of the form "key=value".

@@ -3,7 +3,7 @@ package raftstore
 import (
 	"sync"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 )
 
 // Memory is a KV in memory, for tests and the simulated world. Like the one on

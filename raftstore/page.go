@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/btree"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 )
 
 // page holds what a group's entries have changed, until it is written to the

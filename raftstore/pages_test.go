@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 )
 
 // stateOn returns a state whose pages hold 1,000 bytes, and a function that applies one assignment.

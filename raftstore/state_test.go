@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 )
 
 // history is what a state must be after each of its entries.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/cluster/identity"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/value"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/twin"
 )

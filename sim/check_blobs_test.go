@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/value"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/twin"
 )

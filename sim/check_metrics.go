@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/elasticcode/flow/internal/partition"
-	"github.com/elasticcode/flow/internal/partition/state/metric"
-	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/state/metric"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/sim/twin"
 )
 

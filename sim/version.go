@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/partition"
-	"github.com/elasticcode/flow/internal/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/elasticcode/flow/internal/builtin/catalog"
+	"github.com/elasticcode/flow/internal/connectors/builtin/catalog"
 	"github.com/elasticcode/flow/messages"
 )
 

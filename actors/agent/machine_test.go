@@ -11,11 +11,11 @@ import (
 
 	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/actors/leader"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
-	"github.com/elasticcode/flow/internal/partition/retention"
-	"github.com/elasticcode/flow/internal/partition/schedules"
-	"github.com/elasticcode/flow/internal/partition/slots"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/elasticcode/flow/actors/actorstest"
 	"github.com/elasticcode/flow/actors/leader"
-	"github.com/elasticcode/flow/internal/partition"
-	"github.com/elasticcode/flow/internal/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/messages"
 )
 

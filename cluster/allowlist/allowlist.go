@@ -21,7 +21,7 @@ import (
 
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/peer"
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 

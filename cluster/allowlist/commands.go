@@ -8,9 +8,9 @@ import (
 
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/internal/fault/plant"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/messages"
 )
 

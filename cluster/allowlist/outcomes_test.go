@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/partition/partitiontest"
+	"github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/messages"
 )
 

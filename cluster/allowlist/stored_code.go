@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/elasticcode/flow/cluster/peer"
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -19,10 +19,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
-	"github.com/elasticcode/flow/internal/partition/state/value"
-	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/state/value"
+	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
 

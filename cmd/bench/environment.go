@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -41,7 +41,7 @@ func coldEnvironments(ctx context.Context, o options, dir string, r *Report) err
 		cache := filepath.Join(dir, fmt.Sprint("source-", round))
 		for i, name := range names {
 			progress("building a Django environment with %s", name)
-			cost, err := buildEnvironment(ctx, source.Config{Dir: cache, PipOnly: i == 0}, repository, filepath.Join(cache, fmt.Sprint("build-", i)))
+			cost, err := buildEnvironment(ctx, code.Config{Dir: cache, PipOnly: i == 0}, repository, filepath.Join(cache, fmt.Sprint("build-", i)))
 			if err != nil {
 				return fmt.Errorf("build a Django environment with %s: %w", name, err)
 			}
@@ -64,13 +64,13 @@ func coldEnvironments(ctx context.Context, o options, dir string, r *Report) err
 // buildEnvironment builds the environment as a node does, and checks its installer. scratch is a new
 // directory for the installer's cache. The environment is moved there afterwards, because deleting
 // thousands of files would slow down the next build.
-func buildEnvironment(ctx context.Context, config source.Config, repository, scratch string) (buildCost, error) {
+func buildEnvironment(ctx context.Context, config code.Config, repository, scratch string) (buildCost, error) {
 	if err := os.MkdirAll(scratch, 0o700); err != nil {
 		return buildCost{}, err
 	}
 	defer setenv("PIP_CACHE_DIR", filepath.Join(scratch, "cache"))()
 	defer setenv("UV_CACHE_DIR", filepath.Join(scratch, "cache"))()
-	s, err := source.New(config)
+	s, err := code.New(config)
 	if err != nil {
 		return buildCost{}, err
 	}

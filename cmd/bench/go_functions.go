@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/elasticcode/flow/internal/gosdk"
+	"github.com/elasticcode/flow/internal/code/gosdk"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/chaos"
 )

@@ -16,7 +16,7 @@ import (
 const uiPackage = "github.com/elasticcode/flow/ui"
 
 // sourcePackage embeds Babel's parser.
-const sourcePackage = "github.com/elasticcode/flow/internal/source"
+const sourcePackage = "github.com/elasticcode/flow/internal/code"
 
 // licenseName matches names such as LICENSE, LICENSE.MPL-2.0 and NOTICE.txt.
 var licenseName = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)([.-].*)?$`)
@@ -53,7 +53,7 @@ func notices(t target) ([]byte, error) {
 		all = append(all, bundled...)
 	}
 	if strings.Contains(packages, sourcePackage+"\t") {
-		all = append(all, component{name: "@babel/parser", source: "npm pack @babel/parser", root: filepath.Join("internal", "source", "nodejs", "babel")})
+		all = append(all, component{name: "@babel/parser", source: "npm pack @babel/parser", root: filepath.Join("internal", "code", "nodejs", "babel")})
 	}
 	return formatNotices(t.program, all)
 }

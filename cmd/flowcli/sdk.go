@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/elasticcode/flow/cmd/flowcli/declarations"
-	"github.com/elasticcode/flow/internal/gosdk"
+	"github.com/elasticcode/flow/internal/code/gosdk"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sdk/python"
 	"github.com/elasticcode/flow/sdk/typescript"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/literal"
-	"github.com/elasticcode/flow/internal/pydef"
+	"github.com/elasticcode/flow/internal/code/pydef"
 	"github.com/elasticcode/flow/messages"
 )
 

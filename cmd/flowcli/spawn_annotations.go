@@ -3,7 +3,7 @@ package main
 import (
 	"slices"
 
-	"github.com/elasticcode/flow/internal/pydef"
+	"github.com/elasticcode/flow/internal/code/pydef"
 	"github.com/elasticcode/flow/messages"
 )
 

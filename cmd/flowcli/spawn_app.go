@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -74,7 +74,7 @@ func defaultName(p *messages.Processor) string {
 	if p.App == "" {
 		return p.Module
 	}
-	return source.AppName(p.App, p.Module)
+	return code.AppName(p.App, p.Module)
 }
 
 // spawnApp deploys an app. Its workers report the tasks, and the network creates the sockets.

@@ -12,7 +12,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/localcode"
 	"github.com/elasticcode/flow/cmd/flowcli/recording"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -99,7 +99,7 @@ func (c *cli) selectWorkingCode(ctx context.Context, typed string, p *messages.P
 
 // importApp imports a module or an app from its working files with the worker's own loader, and returns its manifest.
 func (c *cli) importApp(ctx context.Context, tree localcode.Tree, p *messages.Processor) (*messages.Manifest, error) {
-	code, err := source.Local(ctx, tree.Dir, tree.Files, p)
+	code, err := code.Local(ctx, tree.Dir, tree.Files, p)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
-	"github.com/elasticcode/flow/internal/project"
+	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
 

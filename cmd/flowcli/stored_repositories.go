@@ -16,7 +16,7 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/localcode"
-	"github.com/elasticcode/flow/internal/storedrepo"
+	"github.com/elasticcode/flow/internal/code/storedrepo"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )

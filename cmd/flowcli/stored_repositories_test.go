@@ -7,7 +7,7 @@ import (
 
 	"github.com/elasticcode/flow/cmd/flowcli/localcode"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
-	"github.com/elasticcode/flow/internal/storedrepo"
+	"github.com/elasticcode/flow/internal/code/storedrepo"
 	"github.com/elasticcode/flow/messages"
 )
 

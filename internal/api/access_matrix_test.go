@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	rights "github.com/elasticcode/flow/internal/access"
 	"github.com/elasticcode/flow/internal/api"
+	rights "github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/messages"
 )
 

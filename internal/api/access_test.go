@@ -20,8 +20,8 @@ import (
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/internal/api/tables/sqlite"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )

@@ -37,7 +37,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/internal/api/tasks"
 	"github.com/elasticcode/flow/internal/api/webhooks"
-	"github.com/elasticcode/flow/internal/partition/state/metric"
+	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )

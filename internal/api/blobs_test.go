@@ -19,7 +19,7 @@ import (
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 

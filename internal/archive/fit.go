@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
 )
 
 func TestMisfitNamesTheGroupThatIsBehind(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/rotation"
 	"github.com/elasticcode/flow/cluster/trust"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/archive/backup"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -12,9 +12,9 @@ import (
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/internal/conc/wake"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/model/placement"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/model/placement"
 	"github.com/elasticcode/flow/messages"
 )
 

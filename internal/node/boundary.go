@@ -13,7 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/api/tables"
 	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/broker"
+	"github.com/elasticcode/flow/internal/connectors/broker"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )
@@ -44,8 +44,8 @@ type boundary struct {
 	tell func(messages.GroupID, raftstore.Machine) raftstore.Machine
 }
 
-// code is where functions come from, and what runs them.
-type code struct {
+// codeRuntime is where functions come from, and what runs them.
+type codeRuntime struct {
 	source  codeSource
 	workers workers
 	close   func() error

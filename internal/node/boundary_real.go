@@ -15,9 +15,9 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/internal/api/tables/sqlite"
 	"github.com/elasticcode/flow/internal/blob/s3store"
-	"github.com/elasticcode/flow/internal/broker/clients"
-	"github.com/elasticcode/flow/internal/partition"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
+	"github.com/elasticcode/flow/internal/connectors/broker/clients"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
@@ -87,11 +87,11 @@ func disk(dir string) (free, total uint64) {
 
 // openCode opens git repositories, and processes that run what they hold. trusts says whether whoever changes code that
 // runs as the node does may do everything.
-func openCode(c Config, p *place, isolation string, trusts func() bool, inputs buildInputs, logger *slog.Logger) (code, error) {
+func openCode(c Config, p *place, isolation string, trusts func() bool, inputs buildInputs, logger *slog.Logger) (codeRuntime, error) {
 	bounds := worker.Bounds{Memory: c.WorkerMemory, Processes: c.WorkerProcesses}
 	groups, err := worker.NewGroups(bounds, p.path)
 	if err != nil {
-		return code{}, err
+		return codeRuntime{}, err
 	}
 	if c.Installed != nil {
 		return openInstalled(c, p, groups, logger)
@@ -103,9 +103,9 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 	as := func(apart bool) func(name string) bool {
 		return func(name string) bool { return inherits(name, apart) }
 	}
-	repositories, err := source.New(source.Config{Dir: filepath.Join(p.path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: inputs, Stored: inputs.readRepository, CodeStore: codeStores(inputs), BuildSecrets: buildSecrets(inputs), Inherit: as(false), Logger: logger})
+	repositories, err := code.New(code.Config{Dir: filepath.Join(p.path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: inputs, Stored: inputs.readRepository, CodeStore: codeStores(inputs), BuildSecrets: buildSecrets(inputs), Inherit: as(false), Logger: logger})
 	if err != nil {
-		return code{}, err
+		return codeRuntime{}, err
 	}
 	space := c.space(p, isolation)
 	if space != nil {
@@ -118,11 +118,11 @@ func openCode(c Config, p *place, isolation string, trusts func() bool, inputs b
 	}
 	launcher, err := worker.New(worker.Config{Watchdog: c.Watchdog, Dir: filepath.Join(p.path, "workers"), Users: users, Space: space, Groups: groups, Inherit: inherits, API: p.api, Relay: c.TestRelay, Logger: logger})
 	if err != nil {
-		return code{}, err
+		return codeRuntime{}, err
 	}
 	workers := newWorkers(c.starter(launcher))
 	workers.logger, workers.announceShutdown = logger, launcher.AnnounceShutdown
-	opened := code{source: from, workers: workers, close: launcher.Close, secretFor: source.SecretFor, pack: repositories.Pack}
+	opened := codeRuntime{source: from, workers: workers, close: launcher.Close, secretFor: code.SecretFor, pack: repositories.Pack}
 	if c.TestRelay != "" {
 		opened.source = relayedSource{from, from, c.Watchdog[0]}
 	}

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/twin"
@@ -47,13 +47,13 @@ func disk(string) (free, total uint64) { return twin.Room() }
 func (Config) isolates(*place, *slog.Logger) (string, error) { return model.IsolationNone, nil }
 
 // openCode gives code that needs no repository, and workers that need no process.
-func openCode(Config, *place, string, func() bool, any, *slog.Logger) (code, error) {
+func openCode(Config, *place, string, func() bool, any, *slog.Logger) (codeRuntime, error) {
 	flow := twin.OwnFlow()
 	simulated := twin.Workers{Flow: flow, Note: twin.Note, Vice: twin.OwnVice, Until: twin.FaultsEnd()}
 	start := func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error) {
 		return simulated.Start(ctx, env, events)
 	}
-	return code{source: twin.Source{Flow: flow}, workers: newWorkers(start), close: func() error { return nil },
+	return codeRuntime{source: twin.Source{Flow: flow}, workers: newWorkers(start), close: func() error { return nil },
 		secretFor: func([]*messages.Repository, string) string { return "" }}, nil
 }
 

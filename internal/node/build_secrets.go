@@ -8,15 +8,15 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 
 // buildInputs provides what builds read from the model. A worker node gets it from a server.
 type buildInputs interface {
-	source.Listed
+	code.Listed
 	secretID(ctx context.Context, name string) (string, error)
 	readRepository(context.Context, *messages.ReadRepositoryRequest) (*messages.ReadRepositoryResponse, error)
 	storesCode() bool
@@ -31,14 +31,14 @@ func (n *Node) secretID(_ context.Context, name string) (string, error) {
 }
 
 // buildSecrets returns a function that decrypts a processor's build secrets, which are given as VARIABLE=NAME.
-func buildSecrets(from buildInputs) func(context.Context, []string) (source.Secrets, error) {
-	return func(ctx context.Context, secrets []string) (source.Secrets, error) {
+func buildSecrets(from buildInputs) func(context.Context, []string) (code.Secrets, error) {
+	return func(ctx context.Context, secrets []string) (code.Secrets, error) {
 		values, err := variablesOf(ctx, secrets, from.Secret)
 		if err != nil {
-			return source.Secrets{}, err
+			return code.Secrets{}, err
 		}
 		ids, err := variablesOf(ctx, secrets, from.secretID)
-		found := source.Secrets{Values: values, IDs: ids}
+		found := code.Secrets{Values: values, IDs: ids}
 		if m := maskOf(values, urlCredentials(values)); m != nil {
 			found.Mask = m.replace.Replace
 		}

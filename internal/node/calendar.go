@@ -9,7 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/internal/calendar"
 	ticks "github.com/elasticcode/flow/internal/calendar/planner"
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/conc/wake"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/model/canary"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/model/canary"
 	"github.com/elasticcode/flow/messages"
 )
 

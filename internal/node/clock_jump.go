@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition/state/gap"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/gap"
 )
 
 // jumpedAt returns the time before the jump that left a replica's log ahead of the clock, or 0.

@@ -19,8 +19,8 @@ import (
 
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/api"
-	"github.com/elasticcode/flow/internal/model"
 	"github.com/elasticcode/flow/internal/node/traces"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )

@@ -14,8 +14,8 @@ import (
 	"github.com/elasticcode/flow/internal/archive/bucket"
 	"github.com/elasticcode/flow/internal/archive/continuous"
 	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

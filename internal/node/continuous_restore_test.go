@@ -26,8 +26,8 @@ import (
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/internal/blob/s3store"
 	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/archive/restore"
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/internal/blob/s3store"
-	"github.com/elasticcode/flow/internal/sink/sinktest"
+	"github.com/elasticcode/flow/internal/connectors/sink/sinktest"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -3,8 +3,8 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
 )
 
 // demandFigures exports the backlogs of the partitions that this node leads, and the demand if it

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/conc/wake"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/conc/wake"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/partition/erasure"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/erasure"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

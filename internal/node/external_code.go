@@ -17,14 +17,14 @@ import (
 )
 
 // openInstalled is openCode for an external node.
-func openInstalled(c Config, p *place, groups *worker.Groups, logger *slog.Logger) (code, error) {
+func openInstalled(c Config, p *place, groups *worker.Groups, logger *slog.Logger) (codeRuntime, error) {
 	if err := worker.BecomeSubreaper(); err != nil {
 		logger.Warn("cannot adopt orphaned processes; they may outlive their workers", "error", err)
 	}
 	launcher, err := worker.New(worker.Config{Watchdog: c.Watchdog, Dir: filepath.Join(p.path, "workers"), Groups: groups, API: p.api, Logger: logger,
 		External: &worker.External{Arguments: c.Installed.arguments, Printer: maskedPrinter}})
 	if err != nil {
-		return code{}, err
+		return codeRuntime{}, err
 	}
 	stopReaping := func() {}
 	if os.Getpid() == 1 {
@@ -39,7 +39,7 @@ func openInstalled(c Config, p *place, groups *worker.Groups, logger *slog.Logge
 		return started, nil
 	})
 	workers.logger, workers.announceShutdown, workers.ownProgram = logger, launcher.AnnounceShutdown, c.External.App == messages.AppGo
-	return code{source: c.Installed, workers: workers, secretFor: func([]*messages.Repository, string) string { return "" }, close: func() error {
+	return codeRuntime{source: c.Installed, workers: workers, secretFor: func([]*messages.Repository, string) string { return "" }, close: func() error {
 		defer stopReaping()
 		return launcher.Close()
 	}}, nil

@@ -18,9 +18,9 @@ import (
 
 	"github.com/elasticcode/flow/client/credentials"
 	"github.com/elasticcode/flow/cluster/tunnel"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/discovery"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -134,7 +134,7 @@ func (c *Config) findApp(ctx context.Context, o ExternalOptions) error {
 	if err != nil {
 		return fmt.Errorf("cannot read the working directory: %w", err)
 	}
-	app, err := source.Installed(ctx, dir, o.App, o.Target, c.Python)
+	app, err := code.Installed(ctx, dir, o.App, o.Target, c.Python)
 	if err != nil {
 		return err
 	}

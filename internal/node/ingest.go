@@ -8,10 +8,10 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/spread"
 	"github.com/elasticcode/flow/internal/api/target"
-	"github.com/elasticcode/flow/internal/broker"
-	"github.com/elasticcode/flow/internal/ingest"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/connectors/broker"
+	"github.com/elasticcode/flow/internal/connectors/ingest"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 
 	"github.com/elasticcode/flow/client/credentials"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/discovery"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -89,8 +89,8 @@ func (c Config) newSpace(p *place) *worker.Space {
 
 // sources prepares code to run either as the node's user or isolated.
 type sources struct {
-	*source.Source
-	apart     *source.Source
+	*code.Source
+	apart     *code.Source
 	isolation string
 }
 

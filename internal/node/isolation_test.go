@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 )
 
 // TestMissingIsolationIsLogged uses a helper program that always fails, as the real one does where

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/conc/wake"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 )
 
 // reviewPause is the minimum time between two rounds of reviews, which limits retries.

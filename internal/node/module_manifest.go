@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/internal/source/annotation"
+	"github.com/elasticcode/flow/internal/code/annotation"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/setting"
 )

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 )
 
 // joinsNeighbour reports whether --join names the local node with the given gossip address. All

@@ -14,8 +14,8 @@ import (
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/internal/discovery"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )

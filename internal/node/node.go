@@ -61,7 +61,7 @@ type Node struct {
 	met      atomic.Pointer[[]string] // gossip addresses of the other nodes, as the model had them last
 	system   *actors.System
 	agent    *agent.Agent
-	code     code
+	code     codeRuntime
 	api      *api.API
 	metrics  *metrics
 	demand   *demandLoop

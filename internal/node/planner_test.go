@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/elasticcode/flow/internal/model/placement"
+	"github.com/elasticcode/flow/internal/state/model/placement"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -1,8 +1,8 @@
 package node
 
 import (
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/elasticcode/flow/cluster"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

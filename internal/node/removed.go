@@ -1,8 +1,8 @@
 package node
 
 import (
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

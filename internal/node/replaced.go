@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

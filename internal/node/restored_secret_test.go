@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/cluster/identity"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 )
 
 // Local nodes that join the restored network must find its secret.

@@ -9,11 +9,11 @@ import (
 
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/spread"
-	"github.com/elasticcode/flow/internal/broker"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/partition/sinks"
-	"github.com/elasticcode/flow/internal/sink"
+	"github.com/elasticcode/flow/internal/connectors/broker"
+	"github.com/elasticcode/flow/internal/connectors/sink"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/sinks"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/sinkurl"
 )

@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 )
 

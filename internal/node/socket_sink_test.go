@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/api/spread"
-	"github.com/elasticcode/flow/internal/sink"
+	"github.com/elasticcode/flow/internal/connectors/sink"
 	"github.com/elasticcode/flow/messages"
 )
 

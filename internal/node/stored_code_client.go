@@ -10,7 +10,7 @@ import (
 	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/actors/agent"
 	"github.com/elasticcode/flow/cluster"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -18,8 +18,8 @@ import (
 const storedCodeTimeout = 5 * time.Minute
 
 // codeStores returns the function that connects a build to its processor's stored code.
-func codeStores(from buildInputs) func(context.Context) source.CodeStore {
-	return func(ctx context.Context) source.CodeStore {
+func codeStores(from buildInputs) func(context.Context) code.CodeStore {
+	return func(ctx context.Context) code.CodeStore {
 		id := agent.ProcessorOf(ctx)
 		if id == "" || !from.storesCode() {
 			return nil

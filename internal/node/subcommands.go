@@ -5,7 +5,7 @@ package node
 import (
 	"slices"
 
-	"github.com/elasticcode/flow/internal/builtin"
+	"github.com/elasticcode/flow/internal/connectors/builtin"
 	"github.com/elasticcode/flow/internal/worker"
 )
 

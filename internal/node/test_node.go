@@ -13,8 +13,8 @@ import (
 	"github.com/elasticcode/flow/actors/leader"
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/tunnel"
-	"github.com/elasticcode/flow/internal/kv"
 	"github.com/elasticcode/flow/internal/node/testclock"
+	"github.com/elasticcode/flow/internal/state/kv"
 )
 
 // forTest checks the configuration of a node with a test clock. A log's time never goes back, so such

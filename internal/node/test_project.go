@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/internal/api/backend"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -60,7 +60,7 @@ func prepareTestProject(ctx context.Context, p *messages.Processor) (messages.En
 	if err != nil {
 		return messages.Environment{}, err
 	}
-	app, err := source.Installed(ctx, dir, p.App, p.Module, "")
+	app, err := code.Installed(ctx, dir, p.App, p.Module, "")
 	if err != nil {
 		return messages.Environment{}, err
 	}

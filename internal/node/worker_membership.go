@@ -16,7 +16,7 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/conc/wake"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

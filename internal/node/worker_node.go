@@ -43,7 +43,7 @@ type workerNode struct {
 	claims claims
 	system *actors.System
 	agent  *agent.Agent
-	code   code
+	code   codeRuntime
 	guard  *guard.Guard // issues the tokens of functions
 
 	view    atomic.Pointer[messages.WorkerView] // nil until the first has arrived

@@ -18,8 +18,8 @@ import (
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/conc/wake"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/gosdk"
+	"github.com/elasticcode/flow/internal/code/gosdk"
 	"github.com/elasticcode/flow/messages"
 )
 

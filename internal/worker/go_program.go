@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/gosdk"
+	"github.com/elasticcode/flow/internal/code/gosdk"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/raftstore"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 )
 
 // A customer's calls are spread over the store, and retention deletes others while the purge runs.

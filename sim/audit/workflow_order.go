@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
 	"github.com/elasticcode/flow/messages"
 )
 

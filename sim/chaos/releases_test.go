@@ -16,8 +16,8 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/archive/restore"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 )
 

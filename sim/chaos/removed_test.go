@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 )
 
 // TestRemovedNodeStaysOut: a node that is deleted while it only sleeps ends by

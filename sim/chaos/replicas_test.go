@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/archive/restore"
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 

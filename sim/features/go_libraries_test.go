@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/sink/sinktest"
+	"github.com/elasticcode/flow/internal/connectors/sink/sinktest"
 	"github.com/elasticcode/flow/sim/chaos"
 )
 

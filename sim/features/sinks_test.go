@@ -19,7 +19,7 @@ import (
 	"github.com/gomodule/redigo/redis"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/elasticcode/flow/internal/sink/sinktest"
+	"github.com/elasticcode/flow/internal/connectors/sink/sinktest"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/chaos"
 )

@@ -20,7 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/elasticcode/flow/internal/sink/sinktest"
+	"github.com/elasticcode/flow/internal/connectors/sink/sinktest"
 	"github.com/elasticcode/flow/messages"
 )
 

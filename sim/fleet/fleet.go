@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/cluster"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/elasticcode/flow/actors/leader"
 	"github.com/elasticcode/flow/cluster"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/partition/slots"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/messages"
 )
 

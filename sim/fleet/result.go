@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/partition"
-	sessions "github.com/elasticcode/flow/internal/partition/state/slot"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition"
+	sessions "github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/messages"
 )
 

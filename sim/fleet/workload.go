@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/partition"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
-	"github.com/elasticcode/flow/internal/builtin/catalog"
+	"github.com/elasticcode/flow/internal/connectors/builtin/catalog"
 	"github.com/elasticcode/flow/messages"
 )
 

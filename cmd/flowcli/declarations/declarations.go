@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/elasticcode/flow/internal/pydef"
+	"github.com/elasticcode/flow/internal/code/pydef"
 	"github.com/elasticcode/flow/messages"
 )
 

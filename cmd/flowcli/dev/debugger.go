@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -65,7 +65,7 @@ func (d *development) startDebugger() (*debugger, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &debugger{env: d.env, terminal: d.terminal, dir: d.dir, file: filepath.Join(d.store, source.DebugFile),
+	g := &debugger{env: d.env, terminal: d.terminal, dir: d.dir, file: filepath.Join(d.store, code.DebugFile),
 		socket: filepath.Join(private, "debug"), main: make(chan struct{}, 1), port: inspectorPort}
 	listener, err := net.Listen("unix", g.socket)
 	if err != nil {

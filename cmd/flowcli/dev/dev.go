@@ -23,7 +23,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
-	"github.com/elasticcode/flow/internal/project"
+	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
 

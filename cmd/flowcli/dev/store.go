@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 )
 
 // StoreOf returns the path of the private repository that dev uses for dir.
@@ -20,7 +20,7 @@ func StoreOf(dir string) (string, error) {
 
 // IsStore reports whether repository is one of dev's private repositories.
 func IsStore(repository string) bool {
-	return source.IsDevelopment(repository)
+	return code.IsDevelopment(repository)
 }
 
 // HasSavesOf reports whether store is dev's private repository for the directory of repository.

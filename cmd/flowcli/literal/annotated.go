@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/pydef"
+	"github.com/elasticcode/flow/internal/code/pydef"
 )
 
 var (

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/pydef"
+	"github.com/elasticcode/flow/internal/code/pydef"
 )
 
 // Setting is one argument of a function's @task decorator, with its value in flag syntax.

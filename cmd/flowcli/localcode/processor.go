@@ -11,7 +11,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/display"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -44,7 +44,7 @@ func Processor(ctx context.Context, env Env, net *client.Client, name string) (*
 
 // Manifest returns the manifest of local code, and checks its settings. reported is the manifest
 // of a Python worker.
-func Manifest(op string, code *source.LocalCode, reported string) (*messages.Manifest, error) {
+func Manifest(op string, code *code.LocalCode, reported string) (*messages.Manifest, error) {
 	manifest := new(messages.Manifest)
 	if text := cmp.Or(reported, code.Manifest); text != "" {
 		if err := protojson.Unmarshal([]byte(text), manifest); err != nil {
@@ -60,7 +60,7 @@ func Manifest(op string, code *source.LocalCode, reported string) (*messages.Man
 }
 
 // LoadError explains worker.ErrLoad, and returns other errors unchanged.
-func LoadError(op string, code *source.LocalCode, err error) error {
+func LoadError(op string, code *code.LocalCode, err error) error {
 	if !errors.Is(err, worker.ErrLoad) {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/elasticcode/flow/cmd/flowcli/display"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -65,14 +65,14 @@ func TreeIn(dir string) (t Tree, err error) {
 }
 
 // Find locates code in the tree. The user's own variables take precedence over the processor's.
-func (t Tree) Find(ctx context.Context, p *messages.RecordedProcessor, code *messages.Code, python string) (*source.LocalCode, error) {
+func (t Tree) Find(ctx context.Context, p *messages.RecordedProcessor, wanted *messages.Code, python string) (*code.LocalCode, error) {
 	env := slices.DeleteFunc(slices.Clone(p.Env), func(text string) bool {
 		name, _, _ := strings.Cut(text, "=")
 		_, isSet := os.LookupEnv(name)
 		return isSet || strings.HasPrefix(name, "FLOW_")
 	})
-	found, err := source.Local(ctx, t.Dir, t.Files, &messages.Processor{
-		Module: code.Module, Modulepath: code.Modulepath, App: code.App, AppOptions: code.AppOptions, Overrides: code.Overrides,
+	found, err := code.Local(ctx, t.Dir, t.Files, &messages.Processor{
+		Module: wanted.Module, Modulepath: wanted.Modulepath, App: wanted.App, AppOptions: wanted.AppOptions, Overrides: wanted.Overrides,
 		AppPrefix: p.AppPrefix, Env: env, Python: python,
 	})
 	if err == nil && found.Language == messages.Shell {
@@ -82,7 +82,7 @@ func (t Tree) Find(ctx context.Context, p *messages.RecordedProcessor, code *mes
 }
 
 // FindWorking is Find for the working files. They replace the processor's overrides.
-func (t Tree) FindWorking(ctx context.Context, p *messages.RecordedProcessor, python string) (*source.LocalCode, error) {
+func (t Tree) FindWorking(ctx context.Context, p *messages.RecordedProcessor, python string) (*code.LocalCode, error) {
 	code := &messages.Code{Module: p.Code.Module, Modulepath: p.Code.Modulepath, App: p.Code.App, AppOptions: p.Code.AppOptions}
 	found, err := t.Find(ctx, p, code, python)
 	if missing := (*messages.Error)(nil); errors.As(err, &missing) && (missing.Op == "find module" || missing.Op == "find app") {

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/client"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -24,7 +24,7 @@ const maxHistoryBytes = 16 << 20
 
 // Config describes how code runs on this machine.
 type Config struct {
-	Code     *source.LocalCode
+	Code     *code.LocalCode
 	Consent  bool // the user allows side effects
 	Debug    bool // an exception starts a debugger
 	Manifest bool // the worker builds the manifest of Python or Go code

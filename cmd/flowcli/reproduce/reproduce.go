@@ -20,7 +20,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/localcode"
 	"github.com/elasticcode/flow/cmd/flowcli/recording"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -169,7 +169,7 @@ func (r *reproduction) failedStep(ctx context.Context, id string) (string, error
 }
 
 // findCode returns the code to run. It exports a commit to dir, and asks before it uses code from the network.
-func (r *reproduction) findCode(ctx context.Context, dir string) (*source.LocalCode, error) {
+func (r *reproduction) findCode(ctx context.Context, dir string) (*code.LocalCode, error) {
 	call, code := r.recording.Call, r.recording.Code
 	if r.working {
 		r.env.Notef("reproducing call %s of %s on your working files", call.Id, call.Socket)
@@ -229,7 +229,7 @@ func (r *reproduction) ask(risk string) error {
 }
 
 // attempt runs the call. If the user consents after the import, it starts a new worker, which runs the hooks.
-func (r *reproduction) attempt(ctx context.Context, code *source.LocalCode) (*worker.Done, error) {
+func (r *reproduction) attempt(ctx context.Context, code *code.LocalCode) (*worker.Done, error) {
 	done, err := r.attemptWith(ctx, code, r.yes)
 	if errors.Is(err, recording.ErrConsent) {
 		risk := r.recording.Call.Socket + " may have side effects, because it is neither durable nor pure"
@@ -252,7 +252,7 @@ func (r *reproduction) attempt(ctx context.Context, code *source.LocalCode) (*wo
 	return done, localcode.LoadError(reproduceOp, code, err)
 }
 
-func (r *reproduction) attemptWith(ctx context.Context, code *source.LocalCode, consent bool) (*worker.Done, error) {
+func (r *reproduction) attemptWith(ctx context.Context, code *code.LocalCode, consent bool) (*worker.Done, error) {
 	config := recording.Config{Code: code, Consent: consent, Debug: r.pdb, Output: r.env.ProgramOutput(), Note: func(text string) { r.env.Notef("%s", text) }}
 	config.Stdin, _ = r.env.Stdin().(*os.File)
 	session, err := recording.Start(ctx, r.net, config)

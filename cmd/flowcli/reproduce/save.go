@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/cmd/flowcli/recording"
-	"github.com/elasticcode/flow/internal/source"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
@@ -112,7 +112,7 @@ func (r *reproduction) testText(stem string) string {
 	return fmt.Sprintf(savedTest, r.recording.Call.Id, name, consentComment)
 }
 
-func (r *reproduction) encode(w worker.Work, code *source.LocalCode) ([]byte, error) {
+func (r *reproduction) encode(w worker.Work, code *code.LocalCode) ([]byte, error) {
 	folder, err := filepath.Abs(filepath.Dir(r.save))
 	if err == nil {
 		folder, err = filepath.EvalSymlinks(folder) // as in the repository's path

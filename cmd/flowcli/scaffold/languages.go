@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/project"
+	"github.com/elasticcode/flow/internal/code/project"
 )
 
 // The values of --language, which are also the folders of the templates.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/elasticcode/flow/internal/project"
+	"github.com/elasticcode/flow/internal/code/project"
 )
 
 type files = map[string]string

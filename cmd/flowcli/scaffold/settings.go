@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/project"
+	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/gosdk"
+	"github.com/elasticcode/flow/internal/code/gosdk"
 	"github.com/elasticcode/flow/sdk/typescript"
 )
 

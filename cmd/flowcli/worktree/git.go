@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/cmd/flowcli/display"
-	"github.com/elasticcode/flow/internal/project"
+	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
 

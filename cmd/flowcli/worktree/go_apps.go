@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/gosdk"
+	"github.com/elasticcode/flow/internal/code/gosdk"
 	"github.com/elasticcode/flow/messages"
 )
 

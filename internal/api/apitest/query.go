@@ -4,14 +4,14 @@ import (
 	"encoding/binary"
 	"strconv"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
-	"github.com/elasticcode/flow/internal/partition/erasure"
-	"github.com/elasticcode/flow/internal/partition/gates"
-	"github.com/elasticcode/flow/internal/partition/letters"
-	"github.com/elasticcode/flow/internal/partition/retention"
-	"github.com/elasticcode/flow/internal/partition/schedules"
-	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/erasure"
+	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/letters"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -1,7 +1,7 @@
 package apitest
 
 import (
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/amount"
 	"github.com/elasticcode/flow/messages/sinkurl"

@@ -3,9 +3,9 @@ package guard
 import (
 	"context"
 
-	"github.com/elasticcode/flow/internal/access"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/access"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )

@@ -12,8 +12,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/elasticcode/flow/internal/access"
 	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/messages"
 )
 

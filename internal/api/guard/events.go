@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/elasticcode/flow/internal/access"
+	"github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/elasticcode/flow/internal/access"
 	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/internal/access"
 	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -6,7 +6,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/api/apitest"
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -6,7 +6,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/api/apitest"
-	"github.com/elasticcode/flow/internal/builtin/catalog"
+	"github.com/elasticcode/flow/internal/connectors/builtin/catalog"
 	"github.com/elasticcode/flow/messages"
 )
 

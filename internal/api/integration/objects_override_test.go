@@ -7,7 +7,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/api/apitest"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

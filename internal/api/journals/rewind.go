@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

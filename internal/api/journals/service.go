@@ -10,7 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/api/calls"
 	"github.com/elasticcode/flow/internal/api/rpc"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

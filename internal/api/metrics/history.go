@@ -6,7 +6,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
-	"github.com/elasticcode/flow/internal/partition/state/metric"
+	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/messages"
 )
 

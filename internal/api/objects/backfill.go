@@ -10,8 +10,8 @@ import (
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/internal/calendar"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/messages"
 )
 

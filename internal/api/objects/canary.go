@@ -3,7 +3,7 @@ package objects
 import (
 	"context"
 
-	"github.com/elasticcode/flow/internal/model/canary"
+	"github.com/elasticcode/flow/internal/state/model/canary"
 	"github.com/elasticcode/flow/messages"
 )
 

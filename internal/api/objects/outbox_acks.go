@@ -6,8 +6,8 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/api/rpc"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/backend"
-	"github.com/elasticcode/flow/internal/project"
+	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/elasticcode/flow/internal/partition/state/metric"
+	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -3,7 +3,7 @@ package target
 import (
 	"time"
 
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

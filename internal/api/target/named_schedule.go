@@ -3,9 +3,9 @@ package target
 import (
 	"fmt"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/api/spread"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
-	"github.com/elasticcode/flow/internal/pydef"
+	"github.com/elasticcode/flow/internal/code/pydef"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 

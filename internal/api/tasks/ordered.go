@@ -3,8 +3,8 @@ package tasks
 import (
 	"context"
 
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/model"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 )

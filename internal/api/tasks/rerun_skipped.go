@@ -7,7 +7,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/outline"
 	"github.com/elasticcode/flow/internal/api/rpc"
-	"github.com/elasticcode/flow/internal/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/tree"
 )

@@ -14,9 +14,9 @@ import (
 
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/partition/partitiontest"
-	"github.com/elasticcode/flow/internal/partition/state/value"
-	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/internal/state/partition/partitiontest"
+	"github.com/elasticcode/flow/internal/state/partition/state/value"
+	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )

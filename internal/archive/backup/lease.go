@@ -9,7 +9,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/fault/plant"
-	"github.com/elasticcode/flow/internal/partition/values"
+	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -11,10 +11,10 @@ import (
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/archive/blobdir"
 	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition"
-	"github.com/elasticcode/flow/internal/partition/state/call"
-	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/value"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/archive/blobdir"
 	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/value"
 	"github.com/elasticcode/flow/messages"
 )
 

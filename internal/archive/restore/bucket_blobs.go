@@ -10,8 +10,8 @@ import (
 
 	"github.com/elasticcode/flow/internal/archive/bucket"
 	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition/state/value"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/value"
 	"github.com/elasticcode/flow/messages"
 )
 

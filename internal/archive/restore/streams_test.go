@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/archive"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/outbox"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/calendar"
-	"github.com/elasticcode/flow/internal/kv"
-	"github.com/elasticcode/flow/internal/partition/schedules"
-	"github.com/elasticcode/flow/internal/partition/state/schedule"
-	"github.com/elasticcode/flow/internal/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/partition/state/schedule"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
 

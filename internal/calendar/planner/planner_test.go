@@ -8,10 +8,10 @@ import (
 
 	"github.com/elasticcode/flow/internal/calendar"
 	"github.com/elasticcode/flow/internal/calendar/planner"
-	"github.com/elasticcode/flow/internal/partition"
-	. "github.com/elasticcode/flow/internal/partition/partitiontest"
-	"github.com/elasticcode/flow/internal/partition/schedules"
-	"github.com/elasticcode/flow/internal/partition/state/schedule"
+	"github.com/elasticcode/flow/internal/state/partition"
+	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/partition/state/schedule"
 	"github.com/elasticcode/flow/messages"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/elasticcode/flow/internal/kv"
+	"github.com/elasticcode/flow/internal/state/kv"
 )
 
 // pollInterval is the pause between two checks of a busy node.

@@ -1,0 +1,188 @@
+package code
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// fakeCodeStore has one pack, which it returns in small chunks.
+type fakeCodeStore struct {
+	pack    []byte
+	records map[string][]byte
+	late    bool // reads find no record, as if it were added during the build
+}
+
+func newCodeStore() *fakeCodeStore { return &fakeCodeStore{records: map[string][]byte{}} }
+
+func (f *fakeCodeStore) connect(s *Source) *Source {
+	s.config.CodeStore = func(context.Context) CodeStore { return f.serve }
+	return s
+}
+
+func (f *fakeCodeStore) serve(_ context.Context, r *messages.CodeRequest) (*messages.StoredCode, error) {
+	key, rest := r.Query.Commit+r.Query.Build, f.pack[r.Offset:]
+	if len(f.records[key]) == 0 {
+		f.records[key] = r.Packages
+	}
+	if f.late && len(r.Packages) == 0 {
+		return &messages.StoredCode{}, nil
+	}
+	return &messages.StoredCode{Packages: f.records[key], PackSize: uint64(len(f.pack)), Pack: rest[:min(len(rest), 100)]}, nil
+}
+
+// deploy adds a commit, and returns a processor that has resolved to it.
+func (r *repository) deploy(module string, files map[string]string) *messages.Processor {
+	p := r.processor(module)
+	p.ResolvedCommit, p.CommitLevel = r.commit("deployed", files), messages.LevelStoredCode
+	return p
+}
+
+func wantWarning(t *testing.T, e messages.Environment, want string) {
+	t.Helper()
+	if got := strings.Join(e.Warnings, "\n"); (got == "") != (want == "") || !strings.Contains(got, want) {
+		t.Errorf("got the warnings %q, want %q", got, want)
+	}
+}
+
+func TestPackReplacesAMissingRepository(t *testing.T) {
+	t.Parallel()
+	r := newRepository(t, map[string]string{"pkg/m.py": "x = 1", "a/same": "x", "b/same": "x"})
+	p, store := r.deploy("pkg.m", map[string]string{"pkg/m.py": "x = 2"}), newCodeStore()
+	if pack, err := newSource(t).Pack(t.Context(), p.Gitrepo, p.ResolvedCommit, false); pack != nil || err != nil {
+		t.Fatalf("without fetching, got %d bytes and the error %v", len(pack), err)
+	}
+	pack, err := newSource(t).Pack(t.Context(), p.Gitrepo, p.ResolvedCommit, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	os.RemoveAll(r.dir)
+	s := store.connect(newSource(t))
+	_, err = s.Prepare(t.Context(), p, nil)
+	refused(t, err, messages.NotFound, "read repository")
+
+	store.pack = pack[:len(pack)/2]
+	_, err = s.Prepare(t.Context(), p, nil)
+	refused(t, err, messages.NotFound, "cannot read the network's copy")
+
+	for _, store.pack = range [][]byte{pack, nil} { // the node keeps its copy
+		e, err := s.Prepare(t.Context(), p, nil)
+		if err != nil || evaluate(t, e, "m.x") != "2" {
+			t.Fatalf("the pack did not provide the commit: %v", err)
+		}
+		if out, err := exec.Command("git", "--git-dir", e.Dir+"-pack", "log", "--format=%s", e.Commit).CombinedOutput(); string(out) != "deployed\n" {
+			t.Errorf("a build would see the history %q: %v", out, err)
+		}
+	}
+	s.config.Listed = fixedList{{Pattern: "*", Deny: true}}
+	_, err = s.Prepare(t.Context(), p, nil)
+	refused(t, err, messages.Denied)
+}
+
+func TestCommitWithoutAPackGetsAWarning(t *testing.T) {
+	t.Parallel()
+	_, pointer := pointerTo("content")
+	large := map[string]string{}
+	for i := range messages.MaxPackedFiles >> 20 {
+		large[strings.Repeat("f", i+1)] = strings.Repeat("0", 1<<20)
+	}
+	for want, files := range map[string]map[string]string{"submodules": nil, "Git LFS": {"model": pointer}, "larger than 64 MiB": large} {
+		r := newRepository(t, map[string]string{"m.py": "x = 1"})
+		if files == nil {
+			r.submodule("vendored", strings.Repeat("1", 40))
+		}
+		p, s := r.deploy("m", files), newCodeStore().connect(newSource(t))
+		e, err := s.Prepare(t.Context(), p, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantWarning(t, e, want)
+		if pack, err := s.Pack(t.Context(), p.Gitrepo, p.ResolvedCommit, true); pack != nil || err != nil {
+			t.Errorf("%s: got %d bytes and the error %v", want, len(pack), err)
+		}
+	}
+}
+
+func TestPythonBuildsUseTheRecordedVersions(t *testing.T) {
+	needPip(t)
+	wheels, store := t.TempDir(), newCodeStore()
+	t.Setenv("PIP_NO_INDEX", "1")
+	t.Setenv("PIP_FIND_LINKS", wheels)
+	t.Setenv("PIP_CONFIG_FILE", os.DevNull)
+	r := newRepository(t, map[string]string{"m.py": "from tax import version"})
+	p := r.deploy("m", map[string]string{"requirements.txt": "shop-tax"})
+	want := func(s *Source, version, warning string) {
+		t.Helper()
+		e, err := s.Prepare(t.Context(), p, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := evaluate(t, e, "m.version"); got != version {
+			t.Errorf("version %s is installed, want %s", got, version)
+		}
+		wantWarning(t, e, warning)
+	}
+	for _, version := range []string{"1", "2"} {
+		writeWheel(t, wheels, "Shop_Tax", version, map[string]string{"tax.py": "version = " + version})
+		want(store.connect(newSource(t)), "1", "")
+	}
+
+	// An environment from before the upgrade stays, but only for the commits of that time.
+	upgraded := newSource(t)
+	p.CommitLevel = 0
+	want(upgraded, "2", "")
+	want(store.connect(upgraded), "2", "shop-tax 2 instead of 1, because the environment was built before the upgrade")
+	p.CommitLevel = messages.LevelStoredCode
+	want(upgraded, "1", "")
+
+	os.Remove(filepath.Join(wheels, "Shop_Tax-1-py3-none-any.whl"))
+	s := store.connect(newSource(t))
+	want(s, "2", "shop-tax 2 instead of 1, because the recorded versions cannot be installed")
+	p = r.deploy("m", map[string]string{"README": "a new commit has its own record"})
+	want(s, "2", "")
+}
+
+func TestNpmBuildsUseTheRecordedVersions(t *testing.T) {
+	t.Parallel()
+	store := newCodeStore()
+	p := newRepository(t, map[string]string{"jobs.js": "exports.f = () => require('tax')"}).deploy("jobs", map[string]string{"package.json": `{"dependencies":{"tax":"*"}}`})
+	p.CommitLevel = 0
+	for i, build := range []string{"first", "later", "concurrent", "interrupted"} {
+		registry, s := newRegistry(t)
+		registry.publish(t, "tax", "1.0.0", `"dependencies":{"rate":"*"},`, "module.exports = require('rate')")
+		registry.publish(t, "unrelated", "1.0.0", "", "")
+		if registry.publish(t, "rate", "1.0.0", "", "module.exports = 1"); i > 0 {
+			registry.publish(t, "rate", "2.0.0", "", "module.exports = 2")
+		}
+		want, warning := "1", ""
+		if store.late = build == "concurrent"; build == "interrupted" {
+			want, warning = "2", "rate 2.0.0 instead of 1.0.0"
+			registry.setFault(func(w http.ResponseWriter, r *http.Request, count int) bool {
+				fails := r.URL.Path == "/tax" && count == 1
+				if fails {
+					w.WriteHeader(http.StatusForbidden)
+				}
+				return fails
+			})
+		}
+		e, got := prepareAndCall(t, store.connect(s), p)
+		if wantWarning(t, e, warning); got != want {
+			t.Errorf("the %s build has version %s, want %s", build, got, want)
+		}
+		if exists(os.DirFS(e.Dir), "node_modules/unrelated", "index.js") {
+			t.Errorf("the %s build installed a package that nothing requires", build)
+		}
+		for key, record := range store.records {
+			if i == 0 && string(record) != "node_modules/rate 1.0.0\nnode_modules/tax 1.0.0" {
+				t.Errorf("the record is %q", record)
+			}
+			store.records[key] = append(record, "\nnode_modules/unrelated 1.0.0"...)
+		}
+	}
+}

@@ -1,0 +1,117 @@
+package code
+
+import (
+	"cmp"
+	"context"
+	"debug/buildinfo"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"strings"
+
+	tables "github.com/elasticcode/flow/internal/code/project"
+	"github.com/elasticcode/flow/messages"
+)
+
+const findAppOp = "find app"
+
+// An InstalledApp is an app that can run on this machine without a build.
+type InstalledApp struct {
+	messages.Environment
+	Hash []byte // of its source files, or of its Go program
+}
+
+// Installed finds an app from a working directory, without running its code. kind is one of the App
+// constants of package messages, and target is the app's modules, files or program. If both are empty,
+// the directory's table names the app. interpreter may be empty.
+func Installed(ctx context.Context, dir, kind, target, interpreter string) (*InstalledApp, error) {
+	if kind == "" {
+		table, err := tables.At(readerOf(dir), ".")
+		switch {
+		case err != nil:
+			return nil, err
+		case table.GetModule() == "":
+			return nil, messages.Errorf(messages.Invalid, findAppOp, "", "no pyproject.toml or package.json in %s names an app", dir).
+				WithHint("pass --app, --celery or --django, or a Go program after --")
+		case table.App == "":
+			return nil, messages.Errorf(messages.Invalid, findAppOp, "", "%s names a single module, but only apps can be external", tables.Name(table.File)).
+				WithHint("replace the key module with app, and mark the functions as tasks")
+		}
+		kind, target = table.App, table.Module
+	} else if _, language := stemOf(target); kind == messages.AppPython && language == messages.NodeJS {
+		kind = messages.AppNodeJS
+	}
+	p := &messages.Processor{App: kind, Module: target, Python: interpreter}
+	switch kind {
+	case messages.AppGo:
+		return installedProgram(dir, target)
+	case messages.AppNodeJS:
+		return installedNodeJS(ctx, dir, p)
+	}
+	return installedPython(ctx, dir, p)
+}
+
+// Name returns the default name of the app's processor.
+func (a *InstalledApp) Name() string {
+	table, _ := tables.At(readerOf(a.Dir), ".") // an invalid table names nothing
+	return cmp.Or(tables.ProcessorName(table, a.Module), AppName(a.App, a.Module))
+}
+
+func readerOf(dir string) tables.Reader {
+	return func(file string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, file)) }
+}
+
+func installedProgram(dir, name string) (*InstalledApp, error) {
+	if strings.Contains(name, "/") && !filepath.IsAbs(name) {
+		name = filepath.Join(dir, name)
+	}
+	program, err := exec.LookPath(name)
+	if err != nil {
+		return nil, fmt.Errorf("cannot find the program: %w", err)
+	}
+	hash, err := sourceFiles{"program": program}.hash()
+	return &InstalledApp{messages.Environment{Language: messages.Go, App: messages.AppGo, Edition: goEdition,
+		Interpreter: program, Dir: dir, Module: mainPackage(program)}, hash}, err
+}
+
+// mainPackage returns the folder of a program's main package within its module, so that flowcli can find
+// the source. If the program does not record that folder, its own name is used.
+func mainPackage(program string) string {
+	if info, err := buildinfo.ReadFile(program); err == nil && info.Main.Path != "" {
+		if folder, ok := strings.CutPrefix(info.Path, info.Main.Path); ok {
+			return "." + folder
+		}
+	}
+	return "./" + filepath.Base(program)
+}
+
+func installedNodeJS(ctx context.Context, dir string, p *messages.Processor) (*InstalledApp, error) {
+	patterns := strings.Split(p.Module, ",")
+	for i, pattern := range patterns {
+		if patterns[i] = path.Clean(strings.TrimPrefix(strings.TrimSpace(pattern), strings.TrimSuffix(dir, "/")+"/")); !filepath.IsLocal(patterns[i]) {
+			return nil, messages.Errorf(messages.Invalid, findAppOp, pattern, "the files must be below the working directory %s", dir)
+		}
+	}
+	p.Module = strings.Join(patterns, ",")
+	files := sourceFiles{}
+	if err := files.add(dir, ".", messages.NodeJS); err != nil {
+		return nil, err
+	}
+	for _, pattern := range patterns {
+		if err := files.addMatches(dir, pattern); err != nil {
+			return nil, err
+		}
+	}
+	code, err := Local(ctx, dir, files.names(), p)
+	if err != nil {
+		return nil, err
+	}
+	if len(code.Functions) == 0 {
+		return nil, messages.Errorf(messages.Invalid, findAppOp, p.Module, "no exported function has a comment with the tag @task").
+			WithHint(`compiled files must keep their comments, so set "removeComments": false in tsconfig.json`)
+	}
+	hash, err := files.hash()
+	return &InstalledApp{code.Environment, hash}, err
+}

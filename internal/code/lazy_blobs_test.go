@@ -1,0 +1,17 @@
+package code
+
+import "testing"
+
+func TestEnvironmentListsFunctionsWithBlobParameters(t *testing.T) {
+	t.Parallel()
+	r := newRepository(t, map[string]string{
+		"plain.py": "def f(data): pass\n",
+		"lazy.py":  "from elasticcode import Blob\n\ndef f(data: Blob): pass\n",
+	})
+	s := newSource(t)
+	for module, want := range map[string]int{"plain": 0, "lazy": 1} {
+		if e, err := s.Prepare(t.Context(), r.processor(module), nil); err != nil || len(e.Functions) != want {
+			t.Errorf("%s: Functions = %v, %v", module, e.Functions, err)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package ingest
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/outbox"
+	"github.com/elasticcode/flow/messages"
+)
+
+// plan is what the model says about a source.
+type plan struct {
+	*messages.Source
+	id, name, owner string
+
+	connection    *messages.Object // nil if it does not exist
+	networkPaused bool
+	level         uint32 // the network's feature level
+
+	queue   *destination            // set if the target is a queue
+	sockets map[string]*destination // by name: the target, the queue's sockets, or those that rows may call
+	missing string                  // why there is no target to call
+}
+
+// destination is a socket or a queue.
+type destination struct {
+	id, name  string
+	partition messages.GroupID
+	Socket    // nil for a queue
+}
+
+// readPlan returns nil if the source was deleted.
+func readPlan(network Network, view kv.View, id string) *plan {
+	o, ok := model.Get(view, messages.Kind_KIND_SOURCE, id)
+	if !ok {
+		return nil
+	}
+	p := &plan{Source: o.GetSource(), id: o.Id, name: o.Name, owner: o.Owner, networkPaused: model.IsPaused(view), level: model.FeatureLevel(view), sockets: map[string]*destination{}}
+	connection, _ := p.Origin()
+	if c, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, connection); ok && c.Status != model.Deleting {
+		p.connection = c
+	}
+	for _, socket := range p.findTarget(view) {
+		if checker := network.Socket(view, socket.Id); checker != nil && socket.Status != model.Deleting {
+			p.sockets[socket.Name] = &destination{socket.Id, socket.Name, messages.GroupID(socket.GetSocket().Partition), checker}
+		}
+	}
+	if kind, name := p.Target(); len(p.sockets) == 0 {
+		switch {
+		case p.queue != nil:
+			p.missing = fmt.Sprintf("queue %s has no sockets", name)
+		case p.isOutbox():
+			p.missing = "no socket matches " + name
+		default:
+			p.missing = fmt.Sprintf("%s %s does not exist", kind.Word(), name)
+		}
+	}
+	return p
+}
+
+// findTarget returns the sockets that get the source's calls, and sets queue.
+func (p *plan) findTarget(view kv.View) []*messages.Object {
+	kind, name := p.Target()
+	if kind == messages.Kind_KIND_SOCKET {
+		return model.SocketsMatching(view, name)
+	}
+	queue, ok := model.Get(view, kind, name)
+	if !ok || queue.Name != name || queue.Status == model.Deleting {
+		return nil
+	}
+	p.queue = &destination{id: queue.Id, name: queue.Name, partition: messages.GroupID(queue.GetQueue().Partition)}
+	if !outbox.Acknowledged(view, p.queue.partition, outbox.Last(view, p.queue.partition)) { // it may not know all routes yet
+		p.missing = "the queue's partition is being configured"
+	}
+	return model.SocketsOfQueue(view, queue)
+}
+
+func (p *plan) isOutbox() bool { return model.IsOutbox(p.connection) }
+
+// target returns the destination of a broker's messages, or nil if it does not exist.
+func (p *plan) target() *destination { return cmp.Or(p.queue, p.sockets[p.To]) }
+
+// usesKeys reports whether messages that differ only in their keys become different calls.
+func (p *plan) usesKeys() bool {
+	return p.queue != nil || p.target().IsMethod() || p.Format == messages.FormatMessage || p.Format == messages.FormatFull
+}
+
+// subscription returns a text that changes whenever the source must reconnect.
+func (p *plan) subscription() string {
+	c := p.connection.GetProcessor()
+	return fmt.Sprintf("%d %s %q %q %q %d %t %t", p.Starts, p.connection.GetId(), c.GetGitrepo(), c.GetEnv(), c.GetSecrets(), c.GetSecretsChanged(), c.GetApart(), p.networkPaused)
+}

@@ -1,0 +1,107 @@
+package model
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model/placement"
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxBuildProblem limits the bytes of a build problem's message.
+const maxBuildProblem = 1000
+
+func buildProblemsOf(view kv.View, node string) []*messages.BuildProblem {
+	return readRecord(view, path(buildProblems, node), new(messages.Report)).BuildProblems
+}
+
+// unbuiltOn returns the IDs of the processors whose serving commit a node has failed to build.
+func unbuiltOn(view kv.View, node string) (processors []string) {
+	for _, problem := range buildProblemsOf(view, node) {
+		if problem.Failed {
+			processors = append(processors, problem.Processor)
+		}
+	}
+	return processors
+}
+
+// BuildProblems returns up to MaxPageRows of the problems that nodes have reported.
+func BuildProblems(view kv.View) (found []*messages.BuildProblem) {
+	for _, node := range loadAll(view, messages.Kind_KIND_NODE, keysBelow(view, []byte(buildProblems))) {
+		for _, problem := range buildProblemsOf(view, node.Id) {
+			problem.Node = node.Name
+			if found = append(found, problem); len(found) == messages.MaxPageRows {
+				return found
+			}
+		}
+	}
+	return found
+}
+
+// setBuildProblems replaces a node's problems, and reports whether its failed builds have changed.
+func (c *change) setBuildProblems(node string, reported []*messages.BuildProblem) bool {
+	if FeatureLevel(c) < messages.LevelStoredCode {
+		return false
+	}
+	record := new(messages.Report)
+	for _, r := range reported[:min(len(reported), messages.MaxBuildProblems)] {
+		if p := load(c, messages.Kind_KIND_PROCESSOR, r.Processor).GetProcessor(); p != nil {
+			message := endOf(withoutSecret(r.Message, p), maxBuildProblem)
+			record.BuildProblems = append(record.BuildProblems, &messages.BuildProblem{Processor: r.Processor, Failed: r.Failed, Message: message})
+		}
+	}
+	before, key, value := unbuiltOn(c, node), path(buildProblems, node), encode(record)
+	if stored, _ := c.Get(key); len(value) == 0 {
+		c.dropRecord(key)
+	} else if !bytes.Equal(stored, value) {
+		c.Set(key, value)
+	}
+	if slices.Equal(before, unbuiltOn(c, node)) {
+		return false
+	}
+	c.touchView(node) // see standsBy
+	return true
+}
+
+// unbuiltNodes returns the IDs of the nodes that have failed to build each processor.
+func unbuiltNodes(view kv.View) map[string][]string {
+	nodes := map[string][]string{}
+	for _, node := range keysBelow(view, []byte(buildProblems)) {
+		for _, processor := range unbuiltOn(view, node) {
+			nodes[processor] = append(nodes[processor], node)
+		}
+	}
+	return nodes
+}
+
+// avoidUnbuilt sets the nodes that each want avoids. A processor that has never run avoids none, so
+// that broken code fails promptly. wants[i] belongs to processors[i].
+func (c *change) avoidUnbuilt(processors []*messages.Object, wants []placement.Want) {
+	nodes := unbuiltNodes(c)
+	for i, o := range processors {
+		if o.GetProcessor().Proven {
+			wants[i].Avoid = nodes[o.Id]
+		}
+	}
+}
+
+// DeployedCode returns a processor's serving, requested and previous code.
+func DeployedCode(view kv.View, o *messages.Object) []*messages.Code {
+	codes := []*messages.Code{servingCode(o.GetProcessor()), codeOf(o.GetProcessor())}
+	if o.GetProcessor().PreviousCommit != "" {
+		codes = append(codes, Previous(view, o.Id).Code)
+	}
+	return codes
+}
+
+// buildProblems checks that only existing nodes have problems.
+func (k checker) buildProblems() error {
+	for _, id := range keysBelow(k.view, []byte(buildProblems)) {
+		if load(k.view, messages.Kind_KIND_NODE, id) == nil {
+			return fmt.Errorf("node %s has build problems, but does not exist", id)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,142 @@
+// Package demand computes how many slots each processor needs. From that it derives the targets of the
+// processors with automatic concurrency, and the resources that each scheduler needs.
+//
+// The meta group's leader calls a Controller every Interval. The package does no I/O and reads no clock.
+package demand
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	// Interval is the time between two steps of the controller.
+	Interval = 2 * time.Second
+	// Hold is how long demand stays at a peak.
+	Hold = time.Minute
+	// horizon is the time in which the wanted slots would complete the runnable calls.
+	horizon = 10 * time.Second
+)
+
+// Wanted returns the slots that a backlog needs: one for each running call, and enough to complete
+// the runnable calls in ten seconds.
+func Wanted(b *messages.Backlog) int64 {
+	each := max(b.GetMeanRunTime(), b.GetOldestRunning(), 1)
+	more := math.Ceil(float64(b.GetRunnable()) * float64(each) / float64(horizon.Microseconds()))
+	return b.GetRunning() + int64(min(float64(b.GetRunnable()), more))
+}
+
+// Controller remembers the recent demand of each processor. The zero value is ready to use.
+type Controller struct {
+	peaks map[string]peaks // by processor ID
+}
+
+// peaks has the samples that can still become the maximum of the last Hold, highest first.
+type peaks []sample
+
+type sample struct {
+	at    time.Duration
+	slots int32
+}
+
+func (p peaks) add(now time.Duration, slots int32) peaks {
+	p = slices.DeleteFunc(p, func(s sample) bool { return s.slots <= slots || now-s.at >= Hold })
+	return append(p, sample{now, slots})
+}
+
+// state is one processor during a step.
+type state struct {
+	*messages.Object
+	backlog *messages.Backlog // nil if the partition does not have the processor yet
+	silent  bool              // the partition did not respond
+	wanted  int32
+}
+
+// Step returns the current demand, and the targets to propose, or nil if none changes. backlogs has
+// an entry for each partition that responded. now is from a monotonic clock.
+func (c *Controller) Step(s *Snapshot, backlogs map[messages.GroupID][]*messages.Backlog, now time.Duration) (*messages.DemandReport, *messages.SetTargets) {
+	byID := map[string]*messages.Backlog{}
+	for _, group := range s.Partitions {
+		for _, b := range backlogs[group] {
+			byID[b.Processor] = b
+		}
+	}
+	states, wanted := make([]state, len(s.ledger.Processors)), make([]int32, len(s.ledger.Processors))
+	remembered := make(map[string]peaks, len(states))
+	for i, o := range s.ledger.Processors {
+		_, responded := backlogs[partitionOf(o)]
+		states[i] = state{Object: o, backlog: byID[o.Id], silent: !responded}
+		remembered[o.Id] = states[i].measure(c.peaks[o.Id], s.paused, now)
+		wanted[i] = states[i].wanted
+	}
+	c.peaks = remembered
+	shares := s.ledger.Share(wanted)
+	return s.report(states, shares), s.targets(states, shares)
+}
+
+// measure sets wanted, and returns the processor's updated peaks.
+func (p *state) measure(recent peaks, paused bool, now time.Duration) peaks {
+	spec := p.GetProcessor()
+	if recent == nil { // after an election, only the target tells what was needed
+		recent = peaks{{now, 0}}
+		if spec.Target > model.MinTarget(spec) {
+			recent[0].slots = spec.Target
+		}
+	}
+	need, least := p.backlog.GetRunning(), int32(0)
+	switch {
+	case paused || !p.Enabled || p.RequestedStatus != model.Running || spec.GivenUp:
+	case !spec.Proven: // broken code must not start a fleet of machines
+		least = 1
+	default:
+		if need, least = Wanted(p.backlog), spec.MinSlots; spec.Serving != nil {
+			least = max(least, 1) // the new code needs a node on which to start
+		}
+	}
+	if p.silent {
+		need = int64(recent[0].slots)
+	}
+	recent = recent.add(now, int32(min(need, int64(spec.Concurrency))))
+	p.wanted = min(max(recent[0].slots, least), spec.Concurrency)
+	return recent
+}
+
+// targets moves the targets toward the processors' shares. A target falls immediately. It rises only
+// into quota that no other processor can still be using.
+func (s *Snapshot) targets(states []state, shares []int32) *messages.SetTargets {
+	occupied, goals := s.ledger.Requested(), slices.Clone(shares)
+	unknown := make([]bool, len(states))
+	for i, p := range states {
+		// A partition that has not received a lower limit yet may start more calls than it reported.
+		unknown[i] = p.silent || s.undelivered[partitionOf(p.Object)]
+		if plant.On(plant.QuotaRaisedEarly) {
+			occupied[i] = min(occupied[i], shares[i])
+		} else {
+			occupied[i] = max(occupied[i], int32(p.backlog.GetRunning()))
+		}
+		if !p.GetProcessor().Auto {
+			goals[i] = 0
+		}
+	}
+	allowed, blocked := s.ledger.Grow(occupied, goals), s.ledger.SharingWith(unknown)
+	var changed []*messages.SlotTarget
+	for i, p := range states {
+		spec := p.GetProcessor()
+		if !spec.Auto || p.silent || p.Status == model.Deleting {
+			continue
+		}
+		slots := max(min(shares[i], allowed[i]), model.MinTarget(spec))
+		if slots < spec.Target || slots > spec.Target && !blocked[i] {
+			changed = append(changed, &messages.SlotTarget{Processor: p.Id, Slots: slots})
+		}
+	}
+	if changed == nil {
+		return nil
+	}
+	return &messages.SetTargets{Targets: changed}
+}

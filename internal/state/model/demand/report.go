@@ -1,0 +1,102 @@
+package demand
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// report describes the processors, and sums their demand by scheduler.
+func (s *Snapshot) report(states []state, shares []int32) *messages.DemandReport {
+	r, pools := &messages.DemandReport{}, map[string]*messages.SchedulerDemand{}
+	for _, name := range s.schedulers {
+		pool := &messages.SchedulerDemand{Scheduler: name, Demand: map[string]float64{}, Capacity: maps.Clone(s.capacity[name])}
+		for _, resource := range slices.Sorted(maps.Keys(pool.Capacity)) {
+			pool.Demand[resource] = 0
+		}
+		r.Schedulers, pools[name] = append(r.Schedulers, pool), pool
+	}
+	occupied := s.ledger.Requested()
+	for i, p := range states {
+		occupied[i] = max(occupied[i], int32(p.backlog.GetRunning()))
+	}
+	fullNow, fullLater := s.ledger.Full(occupied), s.ledger.Full(shares)
+	for i, p := range states {
+		if p.Status == model.Deleting {
+			continue
+		}
+		spec := p.GetProcessor()
+		d := &messages.ProcessorDemand{Processor: p.Name, Scheduler: cmp.Or(spec.Scheduler, model.DefaultScheduler),
+			Runnable: p.backlog.GetRunnable(), Running: p.backlog.GetRunning(), Wanted: p.wanted, Placed: model.PlacedSlots(p.Object), Target: spec.Target, Silent: p.silent}
+		quota := ""
+		switch {
+		case !spec.Auto:
+		case shares[i] < p.wanted:
+			quota = fullLater[i]
+		case spec.Target < p.wanted:
+			quota = fullNow[i] // its share is still used by another processor's calls
+		}
+		if d.Limit = s.limitOf(p, quota != ""); d.Limit == messages.LimitQuota {
+			d.Quota = quota
+		}
+		r.Processors = append(r.Processors, d)
+		slots := max(min(p.wanted, shares[i]), int32(d.Running))
+		own := &messages.SchedulerDemand{Demand: map[string]float64{}, Capacity: map[string]float64{}}
+		addSlots(own, spec, slots)
+		d.Demand = own.Demand
+		// More machines in the pool do not help a pinned or an external processor.
+		if pool := pools[d.Scheduler]; pool != nil && spec.Hostname == "" && !spec.RunsExternally() {
+			pool.Silent = pool.Silent || p.silent
+			addSlots(pool, spec, slots)
+		}
+	}
+	for _, d := range r.Processors { // slots can be placed and still wait for CPUs that other processors use
+		pool := pools[d.Scheduler]
+		if d.Limit == "" && d.Runnable > 0 && pool.GetDemand()[messages.DemandCPU] > pool.GetCapacity()[messages.DemandCPU] {
+			d.Limit = messages.LimitNodes
+		}
+	}
+	return r
+}
+
+// limitOf returns what keeps more of a processor's calls from running, or "".
+func (s *Snapshot) limitOf(p state, byQuota bool) string {
+	spec := p.GetProcessor()
+	switch {
+	case s.paused:
+		return model.Paused
+	case p.Status == model.Paused || p.Status == model.Stopped || p.Status == model.Failed:
+		return p.Status
+	case spec.Shortfall > 0 && p.wanted > model.PlacedSlots(p.Object):
+		return messages.LimitNodes
+	case p.Status == model.Starting && p.wanted > 0:
+		return model.Starting
+	case p.backlog.GetRunnable() == 0:
+		return ""
+	case byQuota:
+		return messages.LimitQuota
+	case p.backlog.GetRunning() >= int64(spec.Concurrency):
+		return messages.LimitConcurrency
+	}
+	return ""
+}
+
+// addSlots adds the resources of a processor's slots to a scheduler's demand.
+func addSlots(pool *messages.SchedulerDemand, p *messages.Processor, slots int32) {
+	// Without rounding, 30 slots of 0.1 CPUs could exceed 3 CPUs and start another machine.
+	add := func(resource string, each float64) {
+		pool.Demand[resource] = math.Round((pool.Demand[resource]+each*float64(slots))*1000) / 1000
+		if _, offered := pool.Capacity[resource]; !offered {
+			pool.Capacity[resource] = 0
+		}
+	}
+	add(messages.DemandCPU, float64(cmp.Or(p.CallCpus, 1000))/1000)
+	pool.Demand[messages.DemandMemory] += float64(p.Memory) * float64(slots)
+	for _, name := range slices.Sorted(maps.Keys(p.Resources)) {
+		add(name, p.Resources[name])
+	}
+}

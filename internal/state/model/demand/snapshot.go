@@ -1,0 +1,67 @@
+package demand
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/outbox"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Snapshot is what the controller needs of the model. Read it before measuring the backlogs.
+type Snapshot struct {
+	// Partitions lists the partitions that have processors.
+	Partitions []messages.GroupID
+
+	ledger     *model.Ledger
+	paused     bool
+	schedulers []string                      // names, sorted
+	capacity   map[string]map[string]float64 // by scheduler name and resource
+
+	// undelivered has the partitions that may not have received their processors' latest limits.
+	undelivered map[messages.GroupID]bool
+}
+
+// Read takes a snapshot of the model.
+func Read(view kv.View) *Snapshot {
+	s := &Snapshot{ledger: model.NewLedger(view), paused: model.IsPaused(view),
+		capacity: map[string]map[string]float64{}, undelivered: map[messages.GroupID]bool{}}
+	for _, o := range s.ledger.Processors {
+		if group := partitionOf(o); !slices.Contains(s.Partitions, group) {
+			s.Partitions = append(s.Partitions, group)
+			s.undelivered[group] = !outbox.Acknowledged(view, group, outbox.Last(view, group))
+		}
+	}
+	byID := map[string]map[string]float64{}
+	for _, o := range list(view, messages.Kind_KIND_SCHEDULER) {
+		s.schedulers = append(s.schedulers, o.Name)
+		byID[o.Id] = map[string]float64{messages.DemandCPU: 0, messages.DemandMemory: 0}
+		s.capacity[o.Name] = byID[o.Id]
+	}
+	for _, o := range list(view, messages.Kind_KIND_NODE) {
+		n := o.GetNode()
+		if sum := byID[n.Scheduler]; sum != nil && o.Status == model.Up && o.Enabled && n.Role != messages.RoleServer && n.External == nil {
+			sum[messages.DemandCPU] += float64(n.Cpus)
+			sum[messages.DemandMemory] += float64(n.Memsize)
+			for _, name := range slices.Sorted(maps.Keys(n.Resources)) {
+				sum[name] += float64(n.Resources[name])
+			}
+		}
+	}
+	return s
+}
+
+func partitionOf(o *messages.Object) messages.GroupID {
+	return messages.GroupID(o.GetProcessor().Partition)
+}
+
+func list(view kv.View, kind messages.Kind) (all []*messages.Object) {
+	for after := ""; ; after = all[len(all)-1].Name {
+		page, _ := model.List(view, kind, model.Filter{}, after, messages.MaxPageRows)
+		if all = append(all, page...); len(page) < messages.MaxPageRows {
+			return all
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package model
+
+import (
+	"testing"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+func setNetwork(field string, n *messages.Network) *messages.Update {
+	return &messages.Update{Kind: messages.Kind_KIND_NETWORK, Name: "net", Fields: []string{field}, Object: &messages.Object{Spec: &messages.Object_Network{Network: n}}}
+}
+
+// slotsOf returns a processor's number of slots and its status.
+func (w *world) slotsOf(processor string) (slots int32, status, message string) {
+	o, _ := Get(w.state, messages.Kind_KIND_PROCESSOR, processor)
+	for _, d := range referring(w.state, reference{o.Kind, o.Id}, messages.Kind_KIND_DEPLOYMENT) {
+		slots += d.GetDeployment().Cpus
+	}
+	return slots, o.Status, o.Message
+}
+
+func TestAPausedNetworkGivesNoSlots(t *testing.T) {
+	w := founded(t, 2)
+	w.do(processor("p", 2, "f"))
+	pause, resume := setNetwork("network.paused", &messages.Network{Paused: true}), setNetwork("network.paused", &messages.Network{})
+	w.refused(pause, messages.Unavailable, "feature level 0", "needs level 2")
+	w.do(supporting("a", 2, 2))
+	w.do(&messages.RaiseFeatureLevel{Level: 2})
+	w.do(pause)
+	if slots, status, message := w.slotsOf("p"); slots != 0 || status != Paused || message != "the network is paused" || !IsPaused(w.state) {
+		t.Errorf("paused it has %d slots, and is %s: %s", slots, status, message)
+	}
+	w.do(supporting("a", 3, 2))
+	if slots, _, _ := w.slotsOf("p"); slots != 0 {
+		t.Errorf("a node that came has given it %d slots", slots)
+	}
+	w.do(resume)
+	if slots, status, _ := w.slotsOf("p"); slots != 2 || status != Starting {
+		t.Errorf("resumed it has %d slots, and is %s", slots, status)
+	}
+}
+
+// The successor has one new node and a new ID, and is paused.
+func TestNetworkContinuesFromItsCopy(t *testing.T) {
+	w := founded(t, 2, 2, 2)
+	w.do(queue("q"))
+	w.do(processor("p", 4, "f"))
+	w.do(socket("s", "q", "p", "f"))
+	w.do(setNetwork("network.keep_calls", &messages.Network{KeepCalls: 7}))
+	before, _, _ := w.slotsOf("p")
+	info := nodeInfo("new", 1, 8)
+	info.FeatureLevel = 2
+	over := kv.NewOverlay(w.state)
+	if err := Continue(over, w.index+1000, w.now, Successor{ID: "net2", Founder: info, Paused: true, BackupAt: 55, Again: true}); err != nil {
+		t.Fatal(err)
+	}
+	w.state.Commit(over)
+	w.index += 1000
+	if err := Check(w.state); err != nil {
+		t.Fatal(err)
+	}
+	n := network(w.state).GetNetwork()
+	if id, partitions, _ := Network(w.state); id != "net2" || partitions != 2 || n.FormerIds[0] != "net" || n.KeepCalls != 7 || n.BackupAt != 55 || n.FeatureLevel != 2 {
+		t.Errorf("the network is %s: %v", id, n)
+	}
+	if nodes := all(w.state, messages.Kind_KIND_NODE); len(nodes) != 1 || nodes[0].Id != "node-new" {
+		t.Errorf("its nodes are %v", nodes)
+	}
+	for _, g := range Groups(w.state) {
+		if len(g.Replicas) != 1 || g.Replicas[0].Node != "node-new" || !g.Replicas[0].Founder {
+			t.Errorf("group %d is at %v", g.Group, g.Replicas)
+		}
+	}
+	if slots, _, _ := w.slotsOf("p"); slots != 0 || before == 0 {
+		t.Errorf("it has %d slots, and had %d", slots, before)
+	}
+	w.do(setNetwork("network.paused", &messages.Network{}))
+	if slots, _, _ := w.slotsOf("p"); slots != 4 {
+		t.Errorf("resumed it has %d slots", slots)
+	}
+}

@@ -1,0 +1,170 @@
+package model
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// checkPlug refuses what cannot be a plug, puts ids in the place of names, and
+// fills in defaults.
+func (c *change) checkPlug(op string, o *messages.Object) *messages.Error {
+	p := o.GetPlug()
+	p.Type = cmp.Or(strings.ToUpper(p.Type), messages.ResultPlug)
+	if !slices.Contains(messages.PlugTypes, p.Type) {
+		return messages.Errorf(messages.Invalid, op, o.Name, "invalid plug type %q", p.Type).
+			WithHint("types are %s", strings.Join(messages.PlugTypes, ", "))
+	}
+	if p.Type == messages.ItemPlug {
+		if refusal := KnowsDurable(FeatureLevel(c), op, o.Name, "ITEM plugs"); refusal != nil {
+			return refusal
+		}
+	}
+	source, refusal := c.living(op, o.Name, messages.Kind_KIND_SOCKET, p.Source)
+	if refusal != nil {
+		return refusal
+	}
+	target, refusal := c.living(op, o.Name, messages.Kind_KIND_SOCKET, p.Target)
+	if refusal != nil {
+		return refusal
+	}
+	queue, refusal := c.living(op, o.Name, messages.Kind_KIND_QUEUE, cmp.Or(p.Queue, target.GetSocket().Queue))
+	if refusal != nil {
+		return refusal
+	}
+	p.Source, p.Target, p.Queue, p.Processor = source.Id, target.Id, queue.Id, source.GetSocket().Processor
+	if refusal := c.checkPlugArgument(op, o, target); refusal != nil {
+		return refusal
+	}
+	return c.checkPlugCount(op, o, source, target)
+}
+
+// checkPlugArgument refuses an argument that the target's function does not take.
+func (c *change) checkPlugArgument(op string, o, target *messages.Object) *messages.Error {
+	p := o.GetPlug()
+	var names []string
+	anyName, byPlace := false, false
+	for _, a := range fillable(c, target.GetSocket().Task) {
+		switch a.GetArgument().Kind {
+		case messages.ArgumentKind_VAR_KEYWORD:
+			anyName = true
+		case messages.ArgumentKind_VAR_POSITIONAL:
+			byPlace = true
+		default:
+			byPlace = byPlace || a.GetArgument().Kind != messages.ArgumentKind_KEYWORD_ONLY
+			if names = append(names, a.Name); p.Argument == a.Id {
+				p.Argument = a.Name
+			}
+		}
+	}
+	function := target.GetSocket().Function
+	refused := func(format string, args ...any) *messages.Error {
+		return messages.Errorf(messages.Invalid, op, o.Name, "the destination function %s (socket %s) %s", function, target.Name, fmt.Sprintf(format, args...))
+	}
+	switch {
+	case p.Argument == "" && byPlace, p.Argument != "" && (anyName || slices.Contains(names, p.Argument)):
+		return nil
+	case len(names) == 0 && !anyName && !byPlace:
+		return refused("takes no arguments, but a plug delivers one").WithHint("connect the plug to a function that takes an argument")
+	case p.Argument == "" && anyName:
+		return refused("takes only keyword arguments, but the plug does not name one").WithHint("set the plug's argument; the function accepts any name")
+	case p.Argument == "":
+		return refused("has no positional argument").WithHint("set the plug's argument to one of: %s", listed(names))
+	case len(names) == 0:
+		return refused("has no argument %q", p.Argument).WithHint("the function takes only positional arguments, so leave the plug's argument empty")
+	}
+	return refused("has no argument %q", p.Argument).WithHint("its arguments are: %s", listed(names))
+}
+
+// followTarget lets a plug that leads to another socket from now on go by that
+// one's queue, as it went by the old one's: unless a queue is named.
+func (c *change) followTarget(old, fresh *messages.Object, m *messages.Update) {
+	before := load(c, messages.Kind_KIND_SOCKET, old.GetPlug().GetTarget()).GetSocket()
+	if slices.Contains(m.Fields, "plug.target") && !slices.Contains(m.Fields, "plug.queue") && old.GetPlug().Queue == before.GetQueue() {
+		fresh.GetPlug().Queue = ""
+	}
+}
+
+func (c *change) checkPlugCount(op string, o, source, target *messages.Object) *messages.Error {
+	others := func(socket *messages.Object, end func(*messages.Plug) string) int {
+		return len(slices.DeleteFunc(c.plugsOf(socket), func(p *messages.Object) bool { return p.Id == o.Id || end(p.GetPlug()) != socket.Id }))
+	}
+	switch {
+	case others(source, (*messages.Plug).GetSource) >= messages.MaxPlugs:
+		return messages.Errorf(messages.Exhausted, op, o.Name, "too many outgoing plugs: at most %d can forward data from socket %s", messages.MaxPlugs, source.Name).
+			WithHint("fan out in two stages: send the results to a function that just returns its argument, and connect the other destinations to that function")
+	case others(target, (*messages.Plug).GetTarget) >= messages.MaxPlugs:
+		return messages.Errorf(messages.Exhausted, op, o.Name, "too many incoming plugs: at most %d can forward data to socket %s", messages.MaxPlugs, target.Name).
+			WithHint("add a second socket for the same function, and point some of the plugs at the new socket")
+	}
+	return nil
+}
+
+// fillable gives the arguments of a task that a caller fills, by position: not
+// those that the worker gives to functions which ask for them.
+func fillable(view kv.View, task string) []*messages.Object {
+	return slices.DeleteFunc(TaskArguments(view, task), func(a *messages.Object) bool { return GivenByWorker(a) })
+}
+
+// GivenByWorker says that an argument is one of the keywords plugs and output,
+// which the worker gives to a function that takes them.
+func GivenByWorker(a *messages.Object) bool {
+	kind := a.GetArgument().GetKind()
+	named := kind == messages.ArgumentKind_POSITIONAL_OR_KEYWORD || kind == messages.ArgumentKind_KEYWORD_ONLY
+	return named && (a.Name == "plugs" || a.Name == "output")
+}
+
+// plugsOf gives the plugs that lead from an object's sockets, to them, or
+// through it.
+func (c *change) plugsOf(o *messages.Object) []*messages.Object {
+	return referring(c, reference{o.Kind, o.Id}, messages.Kind_KIND_PLUG)
+}
+
+func (c *change) deletePlugs(plugs []*messages.Object) {
+	for _, p := range plugs {
+		c.remove(p)
+		c.leaveQueue(p.GetPlug().Queue)
+	}
+	if len(plugs) > 0 {
+		c.rewired(plugs, nil)
+	}
+}
+
+// inOrderAdded gives plugs that came by name in the order in which they were added.
+func inOrderAdded(plugs []*messages.Object) []*messages.Object {
+	return slices.SortedStableFunc(slices.Values(plugs), EarlierAdded)
+}
+
+// EarlierAdded compares plugs by when they were added.
+func EarlierAdded(a, b *messages.Object) int {
+	return cmp.Or(cmp.Compare(a.GetPlug().Added, b.GetPlug().Added), cmp.Compare(a.GetPlug().Place, b.GetPlug().Place))
+}
+
+// plugsWithout gives the plugs of a processor's sockets whose argument a new set
+// of functions lacks.
+func (c *change) plugsWithout(processor *messages.Object, functions []*messages.Function) (plugs []*messages.Object) {
+	if FeatureLevel(c) < messages.LevelTouched {
+		c.wires() // as of this moment: see readAll
+	}
+	for _, socket := range referring(c, reference{processor.Kind, processor.Id}, messages.Kind_KIND_SOCKET) {
+		at := slices.IndexFunc(functions, func(f *messages.Function) bool { return f.Name == socket.GetSocket().Function })
+		for _, p := range c.plugsOf(socket) {
+			argument := p.GetPlug().Argument
+			if p.GetPlug().Target == socket.Id && argument != "" && at >= 0 && !takes(functions[at], argument) {
+				plugs = append(plugs, p)
+			}
+		}
+	}
+	slices.SortFunc(plugs, byName)
+	return plugs
+}
+
+func takes(f *messages.Function, argument string) bool {
+	return slices.ContainsFunc(f.Parameters, func(p *messages.Parameter) bool {
+		return p.Kind == messages.ArgumentKind_VAR_KEYWORD || p.Name == argument && p.Kind != messages.ArgumentKind_VAR_POSITIONAL
+	})
+}

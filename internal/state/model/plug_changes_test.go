@@ -1,0 +1,136 @@
+package model
+
+import (
+	"fmt"
+	"iter"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
+	"github.com/elasticcode/flow/messages"
+)
+
+// touching returns a world that reconfigures only the sockets that a plug change affects.
+func touching(t *testing.T) *world {
+	w := newWorld(t)
+	info := nodeInfo("a", 1, 8)
+	info.FeatureLevel = testLevel
+	w.do(&messages.Found{NetworkId: "net", Name: "net", Partitions: 2, Founder: info})
+	w.do(&messages.RaiseFeatureLevel{Level: messages.LevelTouched})
+	w.do(queue("q"))
+	return w
+}
+
+// readings counts the reads of a command.
+type readings struct {
+	kv.Tx
+	n int
+}
+
+func (r *readings) Get(key []byte) ([]byte, bool) {
+	r.n++
+	return r.Tx.Get(key)
+}
+
+func (r *readings) Scan(from, to []byte) iter.Seq2[[]byte, []byte] {
+	return func(yield func(k, v []byte) bool) {
+		for k, v := range r.Tx.Scan(from, to) {
+			if r.n++; !yield(k, v) {
+				return
+			}
+		}
+	}
+}
+
+// A plug takes the same reads and partition messages in a network of 450 other sockets as in an
+// empty one.
+func TestPlugCostIsIndependentOfNetworkSize(t *testing.T) {
+	w := touching(t)
+	w.do(processor("p", 1, "f"))
+	apply := func(m *messages.Create) (read, told int) {
+		command, err := messages.NewCommand(m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.index++
+		over := kv.NewOverlay(w.state)
+		tx := &readings{Tx: over}
+		sent := func() int { return int(outbox.Last(w.state, 1) + outbox.Last(w.state, 2)) }
+		before := sent()
+		result, err := Machine{Supports: testLevel}.Apply(tx, w.index, w.now, command)
+		if err != nil || result.Reply.Error != nil {
+			t.Fatal(err, result.Reply.Error)
+		}
+		w.state.Commit(over)
+		return tx.n, sent() - before
+	}
+	var firstRead, firstTold int
+	for i := range 450 {
+		from, to := fmt.Sprintf("from%03d", i), fmt.Sprintf("to%03d", i)
+		apply(socket(from, "q", "p", "f"))
+		apply(socket(to, "q", "p", "f"))
+		read, told := apply(plug(fmt.Sprintf("plug%03d", i), from+" RESULT "+to+" message"))
+		if i == 0 {
+			firstRead, firstTold = read, told
+		}
+		if read != firstRead || told != firstTold {
+			t.Fatalf("plug %d reads %d keys and sends %d commands, the first %d and %d", i, read, told, firstRead, firstTold)
+		}
+	}
+	if firstTold != 2 {
+		t.Errorf("%d commands for a plug between two sockets", firstTold)
+	}
+}
+
+// The model's check after each change compares the partitions' configuration with the full plug
+// graph.
+func TestPartitionsKnowAllPlugsThatAChangeTouches(t *testing.T) {
+	rng := rand.New(rand.NewPCG(18, 1))
+	w := touching(t)
+	p := processor("p", 1, "f")
+	p.Functions[0].Parameters = []*messages.Parameter{{Name: "a"}, {Name: "b"}, {Name: "c", HasDefault: true}}
+	w.do(p)
+	name := func() string { return fmt.Sprintf("s%d", rng.IntN(9)) }
+	pair := func() string { // mostly forward edges, to create gates whose inputs have a common source
+		from, to := rng.IntN(6), rng.IntN(6)
+		if rng.IntN(6) > 0 {
+			from, to = min(from, to), max(from, to)+1
+		}
+		return fmt.Sprintf("s%d RESULT s%d ", from, to)
+	}
+	for i := range 9 {
+		w.do(socket(fmt.Sprintf("s%d", i), "q", "p", "f"))
+	}
+	joined, cyclic := 0, 0
+	for step := range 250 {
+		plugName := fmt.Sprintf("plug%d", rng.IntN(14))
+		switch rng.IntN(8) {
+		case 0, 1:
+			w.try(&messages.Delete{Kind: messages.Kind_KIND_PLUG, Name: plugName})
+		case 2:
+			w.try(&messages.Update{Kind: messages.Kind_KIND_PLUG, Name: plugName, Fields: []string{"plug.target"},
+				Object: &messages.Object{Spec: &messages.Object_Plug{Plug: &messages.Plug{Target: name()}}}})
+		case 3:
+			w.change(name(), &messages.Socket{Wait: rng.IntN(2) == 0}, "socket.wait")
+		case 4:
+			w.change(name(), &messages.Socket{Correlate: []string{"", byTracking, byNothing}[rng.IntN(3)]}, "socket.correlate")
+		default:
+			w.try(plug(plugName, pair()+[]string{"a", "b"}[rng.IntN(2)]))
+		}
+		if step%25 != 0 {
+			continue
+		}
+		for i := range 9 {
+			for _, p := range w.told(fmt.Sprintf("s%d", i)).Incoming {
+				joined += int(min(p.Run, 1))
+				if p.Cyclic {
+					cyclic++
+				}
+			}
+		}
+	}
+	if joined == 0 || cyclic == 0 {
+		t.Errorf("of the plugs seen %d were joined by run, %d in a cycle", joined, cyclic)
+	}
+}

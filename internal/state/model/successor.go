@@ -1,0 +1,89 @@
+package model
+
+import (
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Successor describes a network that is restored from a copy of another network's state.
+type Successor struct {
+	ID       string // a new ID, because the old nodes may still be running
+	Founder  *messages.NodeInfo
+	Paused   bool  // the old network may still be doing the same work
+	BackupAt int64 // when the copy was made; 0 if it is not a backup
+	Since    int64 // the time of the copy's last entry, after which records have not aged; 0 if unknown
+	// Again resends all object configuration to the partitions, which may have lost it.
+	Again bool
+	// Emptied lists the partitions that continue without their data. They are configured again.
+	Emptied []messages.GroupID
+}
+
+// Continue turns a copied state into its single-node successor. It is not a command; it changes the
+// state before a node starts.
+func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
+	const op = "continue network"
+	c := &change{Tx: tx, index: index, now: now}
+	o := network(c)
+	if o == nil {
+		return messages.Errorf(messages.Invalid, op, "", "corrupt data: the cluster's configuration is missing from the data being restored")
+	}
+	if refusal := checkNode(op, s.Founder); refusal != nil {
+		return refusal
+	}
+	c.remove(o)
+	former := o.Id
+	o.Id = s.ID
+	n := o.GetNetwork()
+	n.NetworkId, n.FormerIds, n.Paused, n.BackupAt = s.ID, append(n.FormerIds, former), s.Paused, max(n.BackupAt, s.BackupAt)
+	c.save(o)
+	c.interruptErasures()
+	for _, node := range all(c, messages.Kind_KIND_NODE) {
+		c.forget(node)
+	}
+	c.saveNode(s.Founder)
+	for _, group := range Groups(c) {
+		c.setGroup(&messages.GroupPlacement{Group: group.Group, Replicas: []*messages.Replica{{Node: s.Founder.Id, Incarnation: 1, Voter: true, Founder: true}}, Version: index})
+	}
+	for _, p := range s.Emptied {
+		c.acknowledged(&messages.Delivered{To: uint32(p), Seq: outbox.Last(c, p)})
+		c.initPartition(p)
+	}
+	level := s.Founder.FeatureLevel // nodes of an earlier level cannot read what a recovery writes
+	if s.BackupAt > 0 {
+		level = min(level, messages.LevelPause) // a backup keeps its level, so that an upgrade can be undone
+	}
+	if refusal := c.raiseLevel(&messages.RaiseFeatureLevel{Level: level}); refusal != nil {
+		return refusal
+	}
+	if s.Since > 0 && RecordsGaps(c) {
+		c.clockGap(&messages.ClockGap{Since: s.Since, Length: now - s.Since})
+	}
+	c.resetBackup(n)
+	c.place()
+	if s.Again || len(s.Emptied) > 0 {
+		c.resendConfiguration()
+	}
+	return nil
+}
+
+// resendConfiguration resends the configuration of all objects to the partitions.
+func (c *change) resendConfiguration() {
+	for _, prefix := range []string{configured, boundTo} {
+		for _, rest := range keysBelow(c, []byte(prefix)) {
+			c.Delete([]byte(prefix + rest))
+		}
+	}
+	for _, o := range all(c, messages.Kind_KIND_QUEUE) {
+		c.configureQueue(o.Id)
+	}
+	for _, o := range all(c, messages.Kind_KIND_PROCESSOR) {
+		c.configureProcessor(o)
+	}
+	for _, o := range all(c, messages.Kind_KIND_SOCKET) {
+		if o.Status != Deleting {
+			c.configureSocket(o)
+			c.bind(o)
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package apply
+
+import (
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/slot"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// UpdateCredit updates the processor's view of a slot's load and whether the slot accepts another
+// call.
+func (ctx *Context) UpdateCredit(l *slot.Slot) {
+	p := ctx.Processor(l.Processor)
+	open := (len(l.Leases) < int(l.Window) || len(l.Leases) == int(l.Window) && plant.On(plant.CreditTwice)) && p.Config != nil && l.Commit == p.Config.Commit
+	if l.Beat {
+		p.Credits.SetBeat(l.Index, open)
+	} else {
+		p.Credits.Set(l.Index, len(l.Leases), open, l.Spare)
+		p.SetVersionSlot(l.Index, l.Commit, len(l.Leases), len(l.Leases) < int(l.Window))
+	}
+	if open || p.Config.GetConcurrency() > 0 || p.Routes() { // an idle slot frees concurrency for another slot
+		ctx.MarkReady(p)
+	}
+}
+
+// Settle adds a socket to its processor's ring if it has calls to lease, and removes it otherwise.
+// It runs after every change to a socket.
+func (ctx *Context) Settle(k *socket.Socket) {
+	p := ctx.Processor(k.Config.Processor)
+	if k.Leasable() {
+		ctx.JoinTurns(p, k)
+		ctx.MarkReady(p)
+	} else {
+		p.Turns.Leave(k.Number)
+	}
+	if p.Routes() { // the socket's calls may be in the queue of a version
+		ctx.MarkReady(p)
+	}
+	ctx.signalFull(k)
+}
+
+// JoinTurns adds a socket to its processor's ring.
+func (ctx *Context) JoinTurns(p *processor.Processor, k *socket.Socket) {
+	p.Turns.Join(k.Number)
+	if k.Config.Function == messages.CeleryBeatFunction && ctx.Partition.Level >= messages.LevelBeatSlots {
+		p.Turns.MarkBeat(k.Number)
+	}
+}
+
+// MarkReady records that a processor may have both a call and a credit.
+func (ctx *Context) MarkReady(p *processor.Processor) {
+	for _, r := range ctx.Ready {
+		if r == p {
+			return
+		}
+	}
+	ctx.Ready = append(ctx.Ready, p)
+}

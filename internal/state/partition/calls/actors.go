@@ -1,0 +1,272 @@
+package calls
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/state/actor"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// BindClass links a socket that was just configured to its actor class, and creates the class if
+// necessary.
+func BindClass(ctx *apply.Context, k *socket.Socket) {
+	if k.Class = 0; !k.Config.Kind.Method() {
+		return
+	}
+	name, method := messages.SplitMethodAt(ctx.Partition.Level, k.Config.Function)
+	class, ok := actor.FindClass(ctx.Tx, k.Config.Processor, name)
+	if !ok {
+		class = actor.NewClass(ctx.Tx, k.Config.Processor, name, keyed.ClassScope|ctx.NewNumber())
+	}
+	class.Expire = k.Config.Expire
+	class.Save(ctx.Tx)
+	actor.SetMethod(ctx.Tx, class.Scope, method, k.ID)
+	k.Class = class.Scope
+}
+
+// methodSocket returns the socket of a class's method, if it accepts calls.
+func methodSocket(ctx *apply.Context, scope uint32, method string) (*socket.Socket, bool) {
+	if _, ok := actor.LoadClass(ctx.Tx, scope); !ok {
+		return nil, false
+	}
+	k, ok := ctx.Socket(actor.Method(ctx.Tx, scope, method))
+	return k, ok && k.Stage == socket.Open && k.Class == scope
+}
+
+// saveState writes an actor's state and the changes of its maps, unless its class was removed.
+func saveState(ctx *apply.Context, id keyed.ID, state actor.State, writes ...*messages.MapWrites) {
+	class, ok := actor.LoadClass(ctx.Tx, id.Scope)
+	if !ok {
+		return
+	}
+	if !actor.Exists(ctx.Tx, id) {
+		class.Actors++
+		class.Save(ctx.Tx)
+	}
+	exchangeStateBlobs(ctx, id, state.JSON)
+	if len(writes) > 0 && !class.HasMaps && hasStoredMaps(ctx) {
+		class.HasMaps = true
+		class.Save(ctx.Tx)
+	}
+	if class.HasMaps {
+		writeMaps(ctx, id, writes)
+	}
+	state.Save(ctx.Tx, id)
+}
+
+// deleteActor deletes an actor's state and reminders. running is the seq of the call that asks for it.
+func deleteActor(ctx *apply.Context, id keyed.ID, running uint64) {
+	for _, r := range actor.Reminders(ctx.Tx, id) {
+		cancelReminder(ctx, r, running, "the actor was deleted")
+	}
+	dropExpiry(ctx, id)
+	if class, ok := actor.LoadClass(ctx.Tx, id.Scope); ok && actor.Exists(ctx.Tx, id) {
+		exchangeStateBlobs(ctx, id, nil)
+		deleteMaps(ctx, id)
+		deleteNotifications(ctx, id)
+		actor.Delete(ctx.Tx, id)
+		class.Actors--
+		class.Save(ctx.Tx)
+	}
+}
+
+// cancelReminder deletes a reminder, and cancels its call unless that is the running one.
+func cancelReminder(ctx *apply.Context, r actor.Reminder, running uint64, reason string) {
+	r.Delete(ctx.Tx)
+	if r.Seq != running {
+		Stop(ctx, call.Place{Seq: r.Seq}, reason)
+	}
+}
+
+// setReminder creates a delayed call from an actor to itself. Each reminder starts a run, so a
+// repeating one never reaches the hop limit.
+func setReminder(ctx *apply.Context, parent *call.Record, r *messages.Reminder) {
+	k, ok := methodSocket(ctx, parent.Scope, r.Method)
+	if !ok {
+		return
+	}
+	actorID, _ := json.Marshal(parent.MailboxKey) // a string always has a JSON form
+	e := &messages.Enqueue{Arguments: messages.Only(actorID), Owner: AccountOf(ctx, k), Parent: parent.Id, Delay: r.After}
+	rec := Accept(ctx, k, messages.ChildID(parent.ID(), nil, []byte("reminder "+r.Method), 0, ctx.Group), e, call.Size(e.Arguments))
+	rec.Reminder, rec.Scope, rec.MailboxKey = true, parent.Scope, parent.MailboxKey
+	actor.Reminder{Actor: keyed.Of(rec.Call), Method: r.Method, Seq: rec.Seq, Every: max(0, r.Every)}.Save(ctx.Tx)
+	admit(ctx, k, rec, e.Arguments)
+}
+
+// methodEnded repeats a reminder and restarts the actor's expiry.
+func methodEnded(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	id := keyed.Of(rec.Call)
+	if rec.Reminder {
+		_, method := messages.SplitMethodAt(ctx.Partition.Level, k.Config.Function)
+		if r, ok := actor.LoadReminder(ctx.Tx, id, method); ok && r.Seq == rec.Seq {
+			r.Delete(ctx.Tx)
+			if r.Every > 0 && rec.State != messages.CallState_CANCELLED {
+				setReminder(ctx, rec, &messages.Reminder{Method: method, After: r.Every, Every: r.Every})
+			}
+		}
+	}
+	if k.Config.Expire > 0 {
+		touchActor(ctx, id)
+	}
+}
+
+// countDelayed counts a delayed call toward its actor, whose state must not expire before the call
+// has run. Reminders have their own records.
+func countDelayed(ctx *apply.Context, rec *call.Record, delta int64) {
+	if id := keyed.Of(rec.Call); id.IsActor() && !rec.Reminder {
+		actor.AddDelayed(ctx.Tx, id, delta)
+	}
+}
+
+// ExpiryTimer returns the timer that checks whether an actor has expired.
+func ExpiryTimer(id keyed.ID, at int64) timer.Timer {
+	return timer.Timer{At: at, Kind: timer.ActorExpiry, Target: string(id.StoreKey(""))}
+}
+
+// touchActor records that an actor is active. It leaves an earlier timer in place, which sets the
+// next one when it fires.
+func touchActor(ctx *apply.Context, id keyed.ID) {
+	class, ok := actor.LoadClass(ctx.Tx, id.Scope)
+	if !ok || class.Expire <= 0 || !actor.Exists(ctx.Tx, id) {
+		return
+	}
+	e := actor.LoadExpiry(ctx.Tx, id)
+	if at := ctx.Now + apply.Micros(class.Expire); e.Timer == 0 || at < e.Timer {
+		dropExpiry(ctx, id)
+		e.Timer = at
+		ctx.SetTimer(ExpiryTimer(id, at))
+	}
+	e.Active = ctx.Now
+	e.Save(ctx.Tx, id)
+}
+
+func dropExpiry(ctx *apply.Context, id keyed.ID) {
+	if e := actor.LoadExpiry(ctx.Tx, id); e.Timer != 0 {
+		timer.Drop(ctx.Tx, ExpiryTimer(id, e.Timer))
+		actor.Expiry{}.Save(ctx.Tx, id)
+	}
+}
+
+// ExpireActor deletes an actor's state if it has had no open call for long enough.
+func ExpireActor(ctx *apply.Context, t timer.Timer) {
+	id, _ := keyed.ReadID([]byte(t.Target))
+	class, ok := actor.LoadClass(ctx.Tx, id.Scope)
+	e, key := actor.LoadExpiry(ctx.Tx, id), keyed.Load(ctx.Tx, id)
+	switch {
+	case !ok || class.Expire <= 0 || key.Waiting+key.Permits > 0 || actor.Delayed(ctx.Tx, id) > 0 || len(actor.Reminders(ctx.Tx, id)) > 0:
+		dropExpiry(ctx, id) // the end of an open call restarts the expiry
+	case ctx.Gaps().Due(e.Active, apply.Micros(class.Expire)) > ctx.Now:
+		e.Timer = ctx.Gaps().Due(e.Active, apply.Micros(class.Expire))
+		e.Save(ctx.Tx, id)
+		ctx.SetTimer(ExpiryTimer(id, e.Timer))
+	default:
+		deleteActor(ctx, id, 0)
+	}
+}
+
+// SetState replaces or deletes an actor's state.
+func SetState(ctx *apply.Context, c *messages.SetState) (*messages.Reply, *messages.Error) {
+	const op = "edit actor"
+	subject := fmt.Sprintf("%s %q", c.Class, call.Cut(c.ActorId, messages.MaxName))
+	class, ok := actor.FindClass(ctx.Tx, c.Processor, c.Class)
+	if !ok {
+		return nil, messages.Errorf(messages.NotFound, op, subject, "class not found")
+	}
+	if len(c.ActorId) > messages.MaxMailboxKey {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "the ID is too long: %d bytes (limit %d)", len(c.ActorId), messages.MaxMailboxKey)
+	}
+	if problem := checkState(ctx, c.State); c.Replace && problem != "" {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "%s", problem)
+	}
+	if refusal := values.CheckPresent(ctx, op, func() string { return subject }, storedBlobs(ctx, c.State, c.CreateState)); refusal != nil {
+		return nil, refusal
+	}
+	id := keyed.ID{Scope: class.Scope, Name: c.ActorId}
+	if key := keyed.Load(ctx.Tx, id); key.Permits > 0 {
+		return nil, messages.Errorf(messages.Conflict, op, subject, "the state cannot be changed while call %s is using the actor", call.At(ctx.Tx, call.Place{Seq: key.Holders[0]}).ID()).
+			WithHint("wait for the call to end, or pause the actor with `flowcli update mailbox`")
+	}
+	if c.Replace && c.AddUpTo > 0 {
+		return addAttribute(ctx, id, subject, c)
+	}
+	if c.ExpectTag != nil && *c.ExpectTag != actor.Load(ctx.Tx, id).Tag {
+		return nil, messages.Errorf(messages.Conflict, op, subject, "the actor's state has changed since it was read; read it again and retry")
+	}
+	if !c.Replace {
+		deleteActor(ctx, id, 0)
+		return &messages.Reply{}, nil
+	}
+	replaceState(ctx, id, c.State)
+	return &messages.Reply{}, nil
+}
+
+// replaceState writes a state that a client sent.
+func replaceState(ctx *apply.Context, id keyed.ID, state []byte) {
+	ctx.Partition.Order++ // makes the tag unique
+	saveState(ctx, id, actor.State{Tag: fmt.Sprintf("edit/%d/%d", ctx.Now, ctx.Partition.Order), Updated: ctx.Now, JSON: state})
+	touchActor(ctx, id)
+}
+
+// RemoveClass deletes a class. Its actors' state is unreachable at once, and is deleted in pieces.
+func RemoveClass(ctx *apply.Context, c *messages.RemoveClass) *messages.Reply {
+	class, ok := actor.FindClass(ctx.Tx, c.Processor, c.Class)
+	if !ok {
+		return ctx.Unchanged(&messages.Reply{})
+	}
+	removeClass(ctx, class, c.Processor, c.Class)
+	return &messages.Reply{}
+}
+
+// RemoveClasses deletes all classes of a processor.
+func RemoveClasses(ctx *apply.Context, processor string) {
+	for _, name := range actor.ClassNames(ctx.Tx, processor) {
+		class, _ := actor.FindClass(ctx.Tx, processor, name)
+		removeClass(ctx, class, processor, name)
+	}
+}
+
+func removeClass(ctx *apply.Context, class *actor.Class, processor, name string) {
+	class.Delete(ctx.Tx, processor, name)
+	ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.PurgeClass, Target: timer.Seq(uint64(class.Scope))})
+	RulesChanged(ctx, class.Scope, nil)
+}
+
+// PurgeClass deletes up to budget entries of a removed class, and sets a timer for the rest. It
+// returns their number. Each handle of a blob counts as an entry.
+func PurgeClass(ctx *apply.Context, t timer.Timer, budget int) int {
+	work := 0
+	for _, key := range actor.Remains(ctx.Tx, uint32(t.Number()), t.Value, budget) {
+		if r, ok := actor.ReminderAt(ctx.Tx, key); ok {
+			cancelReminder(ctx, r, 0, "the actor's class was removed")
+		} else if id, ok := actor.ExpiryOf(key); ok {
+			dropExpiry(ctx, id)
+		} else if id, ok := actor.StateOf(key); ok {
+			deleteMaps(ctx, id)
+			deleteNotifications(ctx, id)
+			work += purgeState(ctx, id)
+		} else {
+			ctx.Tx.Delete(key)
+		}
+		if work++; work >= budget {
+			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.PurgeClass, Target: t.Target, Value: key})
+			break
+		}
+	}
+	return max(1, work)
+}
+
+// scopeRemoved reports whether the socket or class of a scope is gone.
+func scopeRemoved(ctx *apply.Context, scope uint32) bool {
+	if scope&keyed.ClassScope == 0 {
+		return ctx.SocketByNumber(scope).Stage == socket.Removed
+	}
+	_, ok := actor.LoadClass(ctx.Tx, scope)
+	return !ok
+}

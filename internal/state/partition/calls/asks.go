@@ -1,0 +1,67 @@
+package calls
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/plugs"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
+	"github.com/elasticcode/flow/messages"
+)
+
+// AcceptAsk creates the call of an ask to a durable call. It is never leased.
+func AcceptAsk(ctx *apply.Context, m *messages.Ask, asked *call.Record) {
+	k, e := askSocket(ctx, ctx.MustSocket(asked.Socket)), proto.CloneOf(m.Call)
+	if len(m.Answer.Value) > 0 {
+		e.Arguments = messages.Only(m.Answer.Value)
+	}
+	rec := Accept(ctx, k, messages.CallIDFrom(e.Id), e, call.Size(e.Arguments))
+	rec.State, rec.Asked, rec.Step, rec.Hops = messages.CallState_QUEUED, asked.Id, m.Step, m.Step.GetHops()
+	rec.Events[0].Note = "event " + m.Answer.Event
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, rec.State, rec.Size)
+	hold(ctx, k, rec, messages.Hold_HOLD_ASK)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+}
+
+// askSocket returns the socket that stores the asks to a socket's calls. It has that socket's
+// retention, and none of its keys, plugs and sinks.
+func askSocket(ctx *apply.Context, of *socket.Socket) *socket.Socket {
+	config := &messages.ConfigureSocket{Socket: messages.AskSocket(of.ID), Name: messages.AskSocket(of.Config.Name), Retention: of.Config.Retention}
+	k, ok := ctx.Socket(config.Socket)
+	if !ok {
+		k = ctx.NewSocket(config.Socket)
+	}
+	if !proto.Equal(k.Config, config) {
+		k.Stage, k.Config = socket.Asks, config
+		k.SaveConfig(ctx.Tx)
+	}
+	return k
+}
+
+// EndAsk completes an ask with a value or a failure. It does nothing if the ask was cancelled.
+func EndAsk(ctx *apply.Context, id messages.CallID, value []byte, f *messages.Failure) {
+	place, ok := call.Find(ctx.Tx, id)
+	if !ok {
+		return
+	}
+	rec := Load(ctx, place.Seq)
+	if rec.Held != messages.Hold_HOLD_ASK {
+		return
+	}
+	k := ctx.MustSocket(rec.Socket)
+	unhold(ctx, k, rec)
+	if f == nil {
+		if reason := plugs.Unfit(ctx.Partition.Level, "the reply", value); reason != "" {
+			f = badResult("%s", reason)
+		}
+	}
+	if f != nil {
+		Fail(ctx, k, rec, f)
+		return
+	}
+	rec.Note(ctx.Now, call.Postrun, "")
+	Terminate(ctx, k, rec, messages.CallState_FINISHED, plugs.Ending{Result: value})
+}

@@ -1,0 +1,72 @@
+package calls
+
+import (
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/storedtext"
+	"github.com/elasticcode/flow/messages"
+)
+
+// CheckCapacity says why a mailbox does not take calls of some bytes together.
+func CheckCapacity(ctx *apply.Context, k *socket.Socket, count int, size uint64) *messages.Error {
+	if refusal := neverFits(ctx, k, count, size); refusal != nil {
+		return refusal
+	}
+	return mailboxFull(ctx, k, count, size)
+}
+
+// neverFits refuses what is larger than the mailbox ever holds: to wait for room
+// would be to wait for ever.
+func neverFits(ctx *apply.Context, k *socket.Socket, count int, size uint64) *messages.Error {
+	most, mostBytes := k.Config.MaxLength, k.Config.MaxLengthBytes
+	switch {
+	case most > 0 && int64(count) > most:
+		return messages.Errorf(messages.Invalid, OpRun, k.String(), "%s", storedtext.BatchTooLong.At(ctx.Partition.Level, count, most)).
+			WithHint(severalBatches)
+	case mostBytes <= 0 || size <= uint64(mostBytes):
+		return nil
+	case count > 1:
+		return messages.Errorf(messages.Invalid, OpRun, k.String(), "%s", storedtext.BatchTooLarge.At(ctx.Partition.Level, size, mostBytes)).
+			WithHint(severalBatches)
+	}
+	return messages.Errorf(messages.Invalid, OpRun, k.String(), "%s", storedtext.ArgumentsOverMailbox.At(ctx.Partition.Level, size, mostBytes)).
+		WithHint("store large data where the function can read it and send its name, or raise max_length_bytes on the socket's queue")
+}
+
+// CheckRoom says why a socket takes no call now: its mailbox is full, and no slot is free.
+func CheckRoom(ctx *apply.Context, k *socket.Socket) *messages.Error {
+	if k.Stage != socket.Open || takesAtOnce(ctx, k, ctx.Processor(k.Config.Processor)) {
+		return nil
+	}
+	return mailboxFull(ctx, k, 1, 0)
+}
+
+// takesAtOnce says whether a call would be leased without waiting. A socket in the ring could
+// take the credit: then it must wait its turn.
+func takesAtOnce(ctx *apply.Context, k *socket.Socket, p *processor.Processor) bool {
+	if p.Routes() && (len(p.VersionQueues) > 0 || p.Config.GetCanary() != nil || p.Lacks(k.Config.Function)) {
+		return false
+	}
+	return k.Admits() && p.Leases() && !p.Turns.Any() && p.Credits.Free() && !ctx.Partition.DiskHold
+}
+
+const severalBatches = "split it into smaller batches, each with its own key"
+
+// MailboxFullHint is what to do about a mailbox that is full, for now.
+const MailboxFullHint = "retry later, or wait for capacity with --wait-for-room (wait_full in the API)"
+
+// mailboxFull says why a mailbox takes no count calls more, for now.
+func mailboxFull(ctx *apply.Context, k *socket.Socket, count int, size uint64) (refusal *messages.Error) {
+	queued, bytes := k.Backlog()
+	if limit := k.Config.MaxLength; limit > 0 && queued+uint64(count) > uint64(limit) {
+		refusal = messages.Errorf(messages.Exhausted, OpRun, k.String(), "%s", storedtext.MailboxFullCalls.At(ctx.Partition.Level, queued, limit))
+	} else if limit := k.Config.MaxLengthBytes; limit > 0 && bytes+size > uint64(limit) {
+		refusal = messages.Errorf(messages.Exhausted, OpRun, k.String(), "%s", storedtext.MailboxFullBytes.At(ctx.Partition.Level, bytes, limit))
+	}
+	if refusal != nil {
+		refusal.RetryAfter = apply.FullRetry
+		refusal = refusal.WithHint(MailboxFullHint)
+	}
+	return refusal
+}

@@ -1,0 +1,408 @@
+package calls
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/plugs"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
+	"github.com/elasticcode/flow/internal/state/partition/state/slot"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/internal/state/storedtext"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Commands lists the commands that enqueue batches and complete calls.
+var Commands = []apply.Command{apply.On(EnqueueBatch), apply.On(Complete), apply.On(CompleteBatch),
+	apply.On(AppendItems), apply.On(ConfigureKey), apply.On(SetState), apply.On(BlockParent), apply.Always(RemoveClass)}
+
+// Complete ends an attempt. It has an effect only while the slot holds the lease for that attempt,
+// so a late or duplicate result changes nothing.
+func Complete(ctx *apply.Context, c *messages.Complete) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(c.Call)
+	last := messages.Outcome_BAD_RESULT
+	if ctx.Partition.Level >= messages.LevelDurable {
+		last = messages.Outcome_TURN_CANCELLED
+	}
+	if c.Outcome <= messages.Outcome_OUTCOME_UNSPECIFIED || c.Outcome > last {
+		return nil, messages.Errorf(messages.Invalid, "complete", id.String(), "unknown outcome %d", c.Outcome)
+	}
+	l, ok := ctx.Slot(slot.Name{Session: c.Session, Slot: c.Slot})
+	if !ok {
+		return stale(ctx, id), nil
+	}
+	i := l.Find(id, c.Attempt)
+	if i < 0 {
+		return stale(ctx, id), nil
+	}
+	lease := l.Leases[i]
+	refs := slices.Concat(resultReferences(c), storedBlobs(ctx, c.Changes.GetState()), storedBlobs(ctx, c.Changes.GetItems()...))
+	if refusal := values.CheckPresent(ctx, "complete", id.String, refs); refusal != nil {
+		return nil, refusal
+	}
+	if c.Outcome == messages.Outcome_CRASH {
+		crash(ctx, l, i, c)
+		return apply.Completed(lease.Aborting, Load(ctx, lease.Seq)), nil
+	}
+	l.Remove(i)
+	ctx.UpdateCredit(l)
+	keepAborted(ctx, lease, c)
+	if plant.On(plant.FencedAttemptCommits) && lease.Aborting && len(c.Changes.GetState()) > 0 {
+		commitChanges(ctx, Load(ctx, lease.Seq), &messages.Changes{State: c.Changes.State})
+	}
+	rec := EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) { outcome(ctx, k, rec, c) })
+	reply := apply.Completed(lease.Aborting, rec)
+	if rec.Kind.IsStep() && ctx.Partition.Level >= messages.LevelTurnClaims {
+		leased := ctx.Journals.SettleOffer(ctx, l, rec, c)
+		reply.GetCompleted().ClaimRefused = c.Claim != 0 && !leased
+	}
+	return reply, nil
+}
+
+// resultReferences returns the large values and blobs in a function's output.
+func resultReferences(c *messages.Complete) []messages.Reference {
+	refs := messages.References(c.Result, c.Output, c.Artifacts)
+	for _, r := range c.Routed {
+		refs = append(refs, messages.References(r.Value)...)
+	}
+	if c.Changes != nil {
+		refs = append(refs, c.Changes.ContinueAsNew.References()...)
+		for _, r := range c.Changes.Requests {
+			refs = append(refs, r.Arguments.References()...)
+		}
+		for _, r := range c.Changes.Replies {
+			refs = append(refs, messages.References(r.Value)...)
+		}
+		refs = append(refs, journal.QuestionValues(c.Changes.Awaits)...)
+	}
+	return refs
+}
+
+// CompleteBatch ends attempts in order. Freed credits are dispatched after all of them have ended.
+func CompleteBatch(ctx *apply.Context, b *messages.CompleteBatch) (*messages.Reply, *messages.Error) {
+	if n := len(b.Completes); n == 0 || n > messages.MaxCompletes {
+		return nil, messages.Errorf(messages.Invalid, "complete", "", "internal error: a batch must have 1 to %d attempts, not %d", messages.MaxCompletes, n)
+	}
+	b.Whole()
+	all, same := &messages.Replies{Replies: make([]*messages.Reply, 0, len(b.Completes))}, true
+	ctx.Effects = make([]proto.Message, 0, 2*len(b.Completes)) // one end and one start per attempt
+	for _, c := range b.Completes {
+		ctx.Same = false
+		reply, refusal := Complete(ctx, c)
+		if refusal != nil {
+			reply = ctx.Unchanged(messages.Refused(refusal).Reply)
+		}
+		same = same && ctx.Same
+		all.Replies = append(all.Replies, reply)
+	}
+	ctx.Same = same
+	return &messages.Reply{Result: &messages.Reply_Replies{Replies: all}}, nil
+}
+
+// stale replies to an attempt that is not leased with the state of its call.
+func stale(ctx *apply.Context, id messages.CallID) *messages.Reply {
+	rec := &call.Record{Call: new(messages.Call)}
+	if place, ok := call.Find(ctx.Tx, id); ok {
+		rec = call.At(ctx.Tx, place)
+	}
+	return ctx.Unchanged(apply.Completed(true, rec))
+}
+
+// outcome applies the outcome of an attempt whose worker survived.
+func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
+	if tryOtherNode(ctx, k, rec, c) {
+		return
+	}
+	if c.Outcome == messages.Outcome_RELEASED {
+		releasedByHome(ctx, rec, c.Outdated)
+		if wasInterrupted(rec) {
+			requeueInterrupted(ctx, k, rec)
+		} else if c.Started != 0 {
+			requeue(ctx, k, rec, call.Released, c.GetFailure().GetMessage())
+		} else {
+			release(ctx, k, rec, c.GetFailure().GetMessage())
+		}
+		return
+	}
+	if rec.After != "" && !mayCommit(ctx, rec, c.Changes) {
+		requeue(ctx, k, rec, call.Released, "the call ran ahead, and must run again on the actor's committed state")
+		return
+	}
+	rec.After = ""
+	recordLoadTime(ctx, rec, c.Changes.GetLoadTime())
+	recordReader(ctx, rec, c)
+	countDuration(ctx, k, rec)
+	keepProgress(ctx, rec, c.Progress)
+	if rec.Kind.Durable() {
+		ctx.Journals.Completed(ctx, k, rec, c)
+		return
+	}
+	if rec.Kind.IsStep() && c.Outcome == messages.Outcome_STALLED {
+		ctx.Journals.StallStep(ctx, k, rec, c.Failure.GetMessage())
+		return
+	}
+	if plant.On(plant.NotifyOnFailure) && c.Outcome == messages.Outcome_EXCEPTION && len(ActorState(ctx.Tx, rec)) > 0 {
+		commitChanges(ctx, rec, &messages.Changes{Notifications: c.Changes.GetNotifications()})
+	}
+	if plant.On(plant.SubmitOnFailure) && c.Outcome == messages.Outcome_EXCEPTION {
+		sendRequests(ctx, rec, c.Changes.GetRequests())
+	}
+	keepLog(ctx, rec, c.Log)
+	keepArtifacts(ctx, rec, c.Artifacts)
+	if took, known := ran(c); known {
+		rec.Started = max(rec.Started, ctx.Now-took.Microseconds()) // the call may have been queued at its slot
+	}
+	first := isFirstAttempt(rec)
+	switch c.Outcome {
+	case messages.Outcome_OK:
+		Finish(ctx, k, rec, c)
+	case messages.Outcome_BAD_RESULT, messages.Outcome_SUSPENDED, messages.Outcome_STALLED, messages.Outcome_TURN_CANCELLED:
+		keepSeenEntries(ctx, rec, c.SeenEntries)
+		Fail(ctx, k, rec, FailureOf(ctx, c, "bad_result"))
+	case messages.Outcome_TIMEOUT:
+		retryOrFail(ctx, k, rec, c, FailureOf(ctx, c, "timeout"))
+	default:
+		retryOrFail(ctx, k, rec, c, FailureOf(ctx, c, "exception"))
+	}
+	if first {
+		CountForCanary(ctx, k, rec, c.Outcome != messages.Outcome_OK || rec.State == messages.CallState_FAILED)
+	}
+}
+
+// keepAborted stores the log and artifacts of a cancelled call. The call has already ended, but is
+// not dropped while its slot holds it.
+func keepAborted(ctx *apply.Context, lease slot.Lease, c *messages.Complete) {
+	if lease.Aborting && len(c.Log)+len(c.Artifacts) > 0 {
+		rec := Load(ctx, lease.Seq)
+		keepLog(ctx, rec, c.Log)
+		keepArtifacts(ctx, rec, c.Artifacts)
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+	}
+}
+
+// keepProgress stores an attempt's last progress report. A turn without one keeps the report of an
+// earlier turn. The caller writes the record.
+func keepProgress(ctx *apply.Context, rec *call.Record, p *messages.Progress) {
+	if p == nil && rec.Kind.Durable() || ctx.Partition.Level < messages.LevelProgress || p.DetailsSize() > messages.MaxProgress {
+		return
+	}
+	rec.Progress = p
+}
+
+// keepArtifacts replaces the artifacts of the previous attempt. It discards invalid ones. The caller
+// writes the record.
+func keepArtifacts(ctx *apply.Context, rec *call.Record, artifacts []byte) {
+	if len(artifacts) == 0 && !rec.HasArtifacts || ctx.Partition.Level < messages.LevelBlobs {
+		return
+	}
+	if plugs.Unfit(ctx.Partition.Level, "", artifacts) != "" {
+		artifacts = nil
+	}
+	values.AddNames(ctx, messages.References(artifacts))
+	values.DropNames(ctx, messages.References(call.Artifacts(ctx.Tx, rec)))
+	call.PutArtifacts(ctx.Tx, rec, artifacts)
+}
+
+func keepLog(ctx *apply.Context, rec *call.Record, log []byte) {
+	call.PutLog(ctx.Tx, rec, log[:min(len(log), messages.MaxLog)])
+}
+
+// FailureOf returns the failure of an outcome, with the given type as the default.
+func FailureOf(ctx *apply.Context, c *messages.Complete, kind string) *messages.Failure {
+	f := call.Bound(c.Failure)
+	if args := c.Failure.GetArgs(); ctx.Partition.Level >= messages.LevelStepOrigins && len(args) <= messages.MaxErrorArgs {
+		f.Args = args
+	}
+	if ctx.Partition.Level >= messages.LevelErrorDetails && c.Failure.DetailsSize() <= messages.MaxErrorDetails {
+		f.Attributes, f.Cause, f.Members = c.Failure.GetAttributes(), c.Failure.GetCause(), c.Failure.GetMembers()
+	}
+	if f.Type == "" {
+		f.Type = kind
+	}
+	return f
+}
+
+// Finish finishes a call, or fails it if the result is invalid.
+func Finish(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
+	if len(c.Workflow) > 0 && (rec.Kind.Method() || rec.Kind.Durable() || rec.Kind.IsStep()) {
+		Fail(ctx, k, rec, badResult("a method or durable function cannot return a workflow; submit it instead"))
+		return
+	}
+	if len(c.Workflow) > 0 {
+		answer(ctx, k, rec, c)
+		return
+	}
+	if reason := plugs.Unfit(ctx.Partition.Level, "the result", c.Result); reason != "" {
+		Fail(ctx, k, rec, &messages.Failure{Type: "bad_result", Message: reason})
+		return
+	}
+	routed := plugs.Routes(c.Routed)
+	reason := routed.Unfit(ctx.Partition.Level)
+	if reason == "" && len(c.Output) > 0 {
+		reason = plugs.Unfit(ctx.Partition.Level, storedtext.Output.At(ctx.Partition.Level), c.Output)
+	}
+	if reason != "" {
+		Fail(ctx, k, rec, &messages.Failure{Type: "bad_result", Message: reason})
+		return
+	}
+	if c.Changes != nil && rec.Kind.Method() {
+		if f := checkChanges(ctx, rec, c.Changes); f != nil {
+			Fail(ctx, k, rec, f)
+			return
+		}
+		commitChanges(ctx, rec, c.Changes)
+	}
+	if unknown := routed.Unknown(k.Config.Plugs); len(unknown) > 0 {
+		keepLog(ctx, rec, plugs.NoteUnknown(c.Log, k.Config.Name, unknown))
+	}
+	rec.Note(ctx.Now, call.Postrun, howLong(c))
+	Terminate(ctx, k, rec, messages.CallState_FINISHED, plugs.Ending{Result: c.Result, Output: c.Output, Routed: routed})
+}
+
+func howLong(c *messages.Complete) string {
+	if took, known := ran(c); known {
+		return "ran " + took.String()
+	}
+	return ""
+}
+
+// ran formats an attempt's duration, if the worker reported it. The worker's clock may differ from
+// the log's.
+func ran(c *messages.Complete) (took time.Duration, known bool) {
+	if c.Started <= 0 || c.Ended < c.Started {
+		return 0, false
+	}
+	return time.Duration(min(c.Ended-c.Started, apply.MaxDelay.Microseconds())) * time.Microsecond, true
+}
+
+// Fail fails a call that will not be retried.
+func Fail(ctx *apply.Context, k *socket.Socket, rec *call.Record, f *messages.Failure) {
+	rec.Note(ctx.Now, call.Postrun, f.Type)
+	rec.Error = f
+	Terminate(ctx, k, rec, messages.CallState_FAILED, plugs.Ending{})
+}
+
+// retryOrFail counts a failed attempt and retries the call if its policy allows.
+func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete, f *messages.Failure) {
+	rec.Tries++
+	retries, first := policy(ctx, k, rec)
+	if int64(rec.Tries) > retries || isFinal(ctx, k, rec, f) {
+		keepSeenEntries(ctx, rec, c.SeenEntries)
+		Fail(ctx, k, rec, f)
+		return
+	}
+	ctx.RecordRetry(k, rec.Call)
+	trackFailure(ctx, k, rec)
+	delay := Backoff(first, rec.Tries, c.Jitter)
+	if after := c.GetFailure().GetRetryAfter(); after > 0 && ctx.Partition.Level >= messages.LevelRetryAfter {
+		if delay = apply.Micros(after); ctx.Partition.Level < messages.LevelDurable {
+			delay = min(delay, messages.MaxRetryDelay.Microseconds())
+		}
+	}
+	if delay == 0 {
+		delay = paceRetry(ctx, rec)
+	}
+	note := fmt.Sprintf("in %s: %s: %s", time.Duration(delay*1000), f.Type, f.Message)
+	if delay == 0 {
+		requeue(ctx, k, rec, call.Retried, note)
+		return
+	}
+	rec.Note(ctx.Now, call.Retried, note)
+	retryAfter(ctx, k, rec, delay)
+}
+
+// retryAfter queues a running call again after a delay in microseconds.
+func retryAfter(ctx *apply.Context, k *socket.Socket, rec *call.Record, delay int64) {
+	if rec.RunAhead {
+		breakChain(ctx, rec)
+	}
+	ctx.Leave(k, rec.State, rec.Size)
+	rec.State, rec.RetryAt, rec.Expires = messages.CallState_QUEUED, ctx.Now+delay, 0
+	rec.Session, rec.Slot, rec.Started = "", "", 0
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, rec.State, rec.Size)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	ctx.SetTimer(retryTimer(rec))
+}
+
+func retryTimer(rec *call.Record) timer.Timer {
+	return timer.Timer{At: rec.RetryAt, Kind: timer.Retry, Target: timer.Seq(rec.Seq)}
+}
+
+// policy returns a call's retry limit and initial delay in milliseconds. The call's settings take
+// precedence, then the socket's, then the processor's.
+func policy(ctx *apply.Context, k *socket.Socket, rec *call.Record) (retries, delay int64) {
+	return Policy(ctx.Processor(k.Config.Processor).Config, k, rec)
+}
+
+// Policy is policy for a reader, which has the processor's configuration.
+func Policy(p *messages.ConfigureProcessor, k *socket.Socket, rec *call.Record) (retries, delay int64) {
+	retries, delay = int64(p.GetRetries()), p.GetRetrydelay()
+	if k.Config.Retries != nil {
+		retries = int64(*k.Config.Retries)
+	}
+	if k.Config.Retrydelay != nil {
+		delay = *k.Config.Retrydelay
+	}
+	if of := rec.Overrides(); of != nil {
+		if of.Retries != nil {
+			retries = int64(*of.Retries)
+		}
+		if of.Retrydelay != nil {
+			delay = *of.Retrydelay
+		}
+	}
+	return retries, delay
+}
+
+// isFinal reports whether an error must not be retried.
+func isFinal(ctx *apply.Context, k *socket.Socket, rec *call.Record, f *messages.Failure) bool {
+	return f.Matches(slices.Concat(rec.Overrides().GetNoRetry(), k.Config.NoRetry, ctx.Processor(k.Config.Processor).Config.GetNoRetry()))
+}
+
+// Backoff returns the delay in microseconds after the given number of tries. The delay doubles each
+// time up to a limit, and jitter is added in thousandths.
+func Backoff(first int64, tries, jitter uint32) int64 {
+	delay := min(apply.Micros(first), messages.MaxRetryDelay.Microseconds())
+	for i := uint32(1); i < tries && delay < messages.MaxRetryDelay.Microseconds(); i++ {
+		delay = min(2*delay, messages.MaxRetryDelay.Microseconds())
+		if delay == 0 {
+			break
+		}
+	}
+	return delay + delay*int64(min(jitter, 999))/1000
+}
+
+// crash handles the death of a slot's worker. The named call was running, so it is charged with the
+// crash unless it was being aborted. The slot's other calls never started and are requeued
+// unchanged. They can precede the named call if their start messages were lost. The slot accepts no
+// calls until its next grant.
+func crash(ctx *apply.Context, l *slot.Slot, running int, c *messages.Complete) {
+	leases := l.Leases
+	l.Leases, l.Window = nil, 0
+	if !plant.On(plant.SlotLeaked) {
+		ctx.UpdateCredit(l)
+	}
+	for i, lease := range leases {
+		if i != running {
+			ReturnLease(ctx, lease, false, storedtext.OtherCallCrashed.At(ctx.Partition.Level))
+			continue
+		}
+		keepAborted(ctx, lease, c)
+		EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) {
+			keepLog(ctx, rec, c.Log)
+			keepProgress(ctx, rec, nil)
+			keepArtifacts(ctx, rec, c.Artifacts)
+			chargeCrash(ctx, k, rec, c.GetFailure().GetMessage())
+		})
+	}
+}

@@ -1,0 +1,158 @@
+package calls
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/codec"
+	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/messages"
+)
+
+// hasKeys reports whether a socket's new calls get a mailbox key.
+func hasKeys(k *socket.Socket) bool { return k.Class != 0 || k.Config.Keys != nil }
+
+// assignKey sets a call's key, unless it has one or needs none. It returns why the call cannot
+// enter its mailbox, or nil. args is nil if the caller does not have them.
+func assignKey(ctx *apply.Context, k *socket.Socket, rec *call.Record, args *messages.Arguments) *messages.Failure {
+	if rec.Scope == 0 && hasKeys(k) {
+		if args == nil {
+			args = call.Arguments(ctx.Tx, rec)
+		}
+		id, problem := readKey(ctx, k, args, cachedCommit(ctx, k, rec))
+		if problem != "" {
+			return &messages.Failure{Type: messages.FailureBadKey, Message: problem}
+		}
+		rec.Scope, rec.MailboxKey = id.Scope, id.Name
+		if id.IsActor() {
+			rec.Kind = k.Config.Kind
+		}
+	}
+	if rec.Keyed() && len(rec.Step.GetHolds()) > 0 && slices.Contains(rec.Step.Holds, heldKey(ctx, rec)) {
+		return deadlock(k.Config.Name, rec.MailboxKey)
+	}
+	return nil
+}
+
+// HeldKeys returns the keys that a call or workflow cannot get while this call waits for it.
+func HeldKeys(ctx *apply.Context, rec *call.Record) []string {
+	holds := slices.Clip(rec.Step.GetHolds())
+	if rec.Permit {
+		if key := keyed.Load(ctx.Tx, keyed.Of(rec.Call)); key.Limit(rulesOf(ctx, key.ID)) == 1 {
+			holds = append(holds, heldKey(ctx, rec))
+		}
+	}
+	return holds[max(0, len(holds)-maxHeldKeys):]
+}
+
+// maxHeldKeys limits the keys that a child carries. A longer cycle is not detected.
+const maxHeldKeys = 32
+
+// heldKey names a call's key across partitions.
+func heldKey(ctx *apply.Context, rec *call.Record) string {
+	return fmt.Sprintf("%d/%d/%s", ctx.Group, rec.Scope, rec.MailboxKey)
+}
+
+// actorRules locate an actor's ID among a method's arguments.
+var actorRules = &messages.KeyRules{Per: messages.ActorIDArgument, Position: 1}
+
+// readKey returns the key of a call with these arguments, or describes why it has none. commit is
+// the code that the call is pinned to, if any.
+func readKey(ctx *apply.Context, k *socket.Socket, args *messages.Arguments, commit string) (id keyed.ID, problem string) {
+	rules := k.Config.Keys
+	if id.Scope = k.Number; k.Class != 0 {
+		id.Scope, rules = k.Class, actorRules
+	}
+	switch {
+	case rules.Cache > 0:
+		id.Name = argumentDigest(args) + cacheSuffix(cmp.Or(commit, ctx.Processor(k.Config.Processor).Config.GetCommit()))
+	case rules.Per != "":
+		if id.Name, problem = keyAt(ctx, rules, args); problem == "" && len(id.Name) > messages.MaxMailboxKey {
+			problem = fmt.Sprintf("%s is too long for a key: %d bytes (limit %d)", rules.Per, len(id.Name), messages.MaxMailboxKey)
+		}
+	}
+	return id, problem
+}
+
+func keyAt(ctx *apply.Context, rules *messages.KeyRules, args *messages.Arguments) (key, problem string) {
+	name, path, nested := strings.Cut(rules.Per, ".")
+	value := argument(args, name, rules.Position)
+	if value == nil && rules.DefaultKey != nil {
+		return *rules.DefaultKey, ""
+	}
+	if value != nil && !nested && messages.ValueSize(value) > messages.MaxInline {
+		return "", fmt.Sprintf("%s is too long for a key: %d bytes (limit %d)", name, messages.ValueSize(value), messages.MaxMailboxKey)
+	}
+	value = values.OfWorkflows{Ctx: ctx}.Text(value)
+	for nested && value != nil {
+		var members map[string]json.RawMessage
+		if json.Unmarshal(value, &members) != nil {
+			members = nil
+		}
+		name, path, nested = strings.Cut(path, ".")
+		value = members[name]
+	}
+	if value == nil {
+		return "", rules.Per + " is missing, and it is the call's key"
+	}
+	if messages.HasBlobs(value) {
+		return "", rules.Per + " must be a string or an integer to be a key, but contains a blob"
+	}
+	key, ok := keyText(value)
+	if !ok {
+		return "", fmt.Sprintf("%s must be a string or an integer to be a key, but is %s", rules.Per, call.Cut(string(value), 40))
+	}
+	return key, ""
+}
+
+func argument(args *messages.Arguments, name string, position uint32) []byte {
+	if positional := args.GetPositional(); position > 0 && int(position) <= len(positional) {
+		return positional[position-1]
+	}
+	for _, named := range args.GetNamed() {
+		if named.Name == name {
+			return named.Value
+		}
+	}
+	return nil
+}
+
+// keyText returns the contents of a JSON string, or the digits of an integer.
+func keyText(value []byte) (key string, ok bool) {
+	if messages.IsPlainString(value) {
+		return string(value[1 : len(value)-1]), true
+	}
+	text := strings.TrimSpace(string(value))
+	if strings.HasPrefix(text, `"`) {
+		err := json.Unmarshal(value, &key)
+		return key, err == nil
+	}
+	digits := strings.TrimPrefix(text, "-")
+	return text, digits != "" && strings.Trim(digits, "0123456789") == ""
+}
+
+// argumentDigest does not depend on the order of named arguments.
+func argumentDigest(args *messages.Arguments) string {
+	b := binary.AppendUvarint(nil, uint64(len(args.GetPositional())))
+	for _, value := range args.GetPositional() {
+		b = codec.Text(b, string(value))
+	}
+	for _, named := range slices.SortedStableFunc(slices.Values(args.GetNamed()), func(a, b *messages.NamedValue) int { return cmp.Compare(a.Name, b.Name) }) {
+		b = codec.Text(codec.Text(b, named.Name), string(named.Value))
+	}
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:16])
+}
+
+// cacheSuffix is the part of a cache key that names the code.
+func cacheSuffix(commit string) string { return "@" + call.Cut(commit, messages.MaxMailboxKey/2) }

@@ -1,0 +1,155 @@
+package calls
+
+import (
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/plugs"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/mailbox"
+	"github.com/elasticcode/flow/internal/state/partition/state/ready"
+	"github.com/elasticcode/flow/internal/state/partition/state/seqrange"
+	"github.com/elasticcode/flow/internal/state/partition/state/slot"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/state/storedtext"
+	"github.com/elasticcode/flow/messages"
+)
+
+// queue inserts a call that has a record into its mailbox at its original position. The caller
+// writes the record.
+func queue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	rec.State = messages.CallState_QUEUED
+	rec.Session, rec.Slot, rec.Started, rec.RetryAt = "", "", 0, 0
+	if rec.RunAhead && rec.Permit {
+		leaveChain(ctx, rec)
+	}
+	switch {
+	case holdForVersion(ctx, k, rec):
+		return
+	case rec.Resumes():
+		rec.Ticket = k.Woken.Put(ctx.Tx, ready.Woken(k.Number), 0, rec.Seq)
+		return
+	case rec.Permit:
+		rec.Ticket = offer(ctx, k, EntryOf(k, rec).Priority, rec.Seq)
+	case rec.Keyed():
+		waitForPermit(ctx, k, rec)
+	default:
+		k.Box.Put(ctx.Tx, mailbox.Entry{Priority: rec.Priority, Range: seqrange.One(rec.Seq)})
+	}
+	ctx.NoteQueued(k, messages.CallIDFrom(rec.Tracking), rec.Seq)
+	if k.Holder.Seq == rec.Seq {
+		k.Holder.Priority, k.Holder.Ready = rec.Priority, true
+	}
+}
+
+// requeue returns a started call to its mailbox.
+func requeue(ctx *apply.Context, k *socket.Socket, rec *call.Record, event, note string) {
+	rec.Expires = 0
+	putBack(ctx, k, rec, event, note)
+}
+
+// release returns a leased call that has not started to its mailbox, unless it has expired.
+func release(ctx *apply.Context, k *socket.Socket, rec *call.Record, note string) {
+	if rec.Expires != 0 && rec.Expires <= ctx.Now {
+		rec.Started = 0
+		endExpired(ctx, k, rec, note)
+		return
+	}
+	putBack(ctx, k, rec, call.Released, note)
+	if rec.Expires != 0 {
+		ctx.SetTimer(expireTimer(rec))
+	}
+}
+
+func putBack(ctx *apply.Context, k *socket.Socket, rec *call.Record, event, note string) {
+	rec.Note(ctx.Now, event, note)
+	ctx.Leave(k, messages.CallState_RUNNING, rec.Size)
+	queue(ctx, k, rec)
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, messages.CallState_QUEUED, rec.Size)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+}
+
+// ReturnLease ends a lease and requeues its call without charging it. A cancelled call stays
+// cancelled.
+func ReturnLease(ctx *apply.Context, l slot.Lease, began bool, note string) {
+	EndLease(ctx, l, func(k *socket.Socket, rec *call.Record) {
+		if began {
+			requeue(ctx, k, rec, call.Released, note)
+		} else {
+			release(ctx, k, rec, note)
+		}
+	})
+}
+
+// EndLease ends a lease and decides what happens to its call, unless the call was cancelled.
+func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec *call.Record)) *call.Record {
+	rec := Load(ctx, l.Seq)
+	k := ctx.MustSocket(rec.Socket)
+	unlease(ctx, k)
+	releaseSnapshot(ctx, rec)
+	if !l.Aborting {
+		then(k, rec)
+	} else {
+		abortEnded(ctx, rec)
+		retention.SweepAt(ctx, k, ctx.Now) // retention may have been waiting for this lease
+	}
+	ctx.Settle(k)
+	return rec
+}
+
+// chargeCrash charges a call with the crash of its worker.
+func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	if isFirstAttempt(rec) && !rec.Kind.Durable() {
+		CountForCanary(ctx, k, rec, true)
+	}
+	rec.Crashes++
+	note := storedtext.WorkerDied.At(ctx.Partition.Level, rec.Crashes, messages.MaxCrashes, reason)
+	if rec.Crashes < messages.MaxCrashes {
+		if !rec.Kind.Durable() { // a durable call can continue for months after a crash
+			trackFailure(ctx, k, rec)
+		}
+		ctx.RecordRetry(k, rec.Call)
+		requeue(ctx, k, rec, call.Retried, note)
+		return
+	}
+	quarantine(ctx, k, rec, note)
+}
+
+// ChargeLost charges a call with the loss of its session.
+func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	rec.Lost++
+	note := storedtext.SessionEnded.At(ctx.Partition.Level, rec.Lost, messages.MaxLost, reason)
+	if rec.Lost < messages.MaxLost {
+		ctx.RecordRetry(k, rec.Call)
+		requeue(ctx, k, rec, call.Lost, note)
+		return
+	}
+	quarantine(ctx, k, rec, note)
+}
+
+// quarantine fails a call that has crashed too many workers or lost too many sessions.
+func quarantine(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	if rec.Kind.Durable() {
+		ctx.Journals.Stall(ctx, k, rec, reason)
+		return
+	}
+	rec.Note(ctx.Now, call.Postrun, "quarantined")
+	rec.Error = call.Bound(&messages.Failure{Type: "quarantined", Message: reason})
+	Terminate(ctx, k, rec, messages.CallState_FAILED, plugs.Ending{})
+}
+
+// abortEnded does what Terminate postponed until the worker of a cancelled call had stopped.
+func abortEnded(ctx *apply.Context, rec *call.Record) {
+	if rec.Permit {
+		releasePermit(ctx, rec, nil)
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+		if rec.Kind.Method() {
+			touchActor(ctx, keyed.Of(rec.Call))
+		}
+	}
+	if reportsWhenStopped(rec) {
+		ctx.Later(func() { ctx.StepEnded(rec, nil) })
+	}
+}

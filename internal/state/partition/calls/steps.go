@@ -1,0 +1,98 @@
+package calls
+
+import (
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/slot"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
+	"github.com/elasticcode/flow/messages"
+)
+
+// This file schedules the steps of durable functions. Package durable creates them.
+
+// ParentOfStep returns a copy of the durable call that a step belongs to, and its head. It returns false
+// if the round that requested the step is over.
+func ParentOfStep(view kv.View, step *call.Record) (*call.Record, *journal.Head, bool) {
+	place, ok := call.Find(view, messages.CallIDFrom(step.Parent))
+	if !ok {
+		return nil, nil, false
+	}
+	h, ok := journal.Load(view, place.Seq)
+	if !ok || h.Over || h.Number != step.Step.Round {
+		return nil, nil, false
+	}
+	return call.At(view, place), h, true
+}
+
+// stepSlot returns the index plus 1 of the preferred slot for a step. That is the slot of the parent's last
+// turn. If that slot is busy, it is an idle slot of the same node, which may share the parent's process.
+func stepSlot(view kv.View, p *processor.Processor, parent *call.Record) (affinity uint32) {
+	own := uint16(parent.Affinity - 1)
+	if leases, open := p.Credits.Load(own); open && leases == 0 {
+		return parent.Affinity
+	}
+	home, _ := slot.Named(view, p.ID, own)
+	for _, index := range p.Credits.Idle(maxLocalSlots) {
+		if name, _ := slot.Named(view, p.ID, index); name.Session == home.Session {
+			return uint32(index) + 1
+		}
+	}
+	return parent.Affinity
+}
+
+// stepsFirst returns the socket of a durable function's steps if one of them should start before a new
+// call, or else nil. A call that claims its turns is never woken, so without this rule nothing would
+// limit the number of open calls.
+func stepsFirst(ctx *apply.Context, k *socket.Socket) *socket.Socket {
+	if k.Config.Kind.Durable() && k.Streak < maxStreak && ctx.Partition.Level >= messages.LevelTurnClaims {
+		if steps, ok := ctx.Socket(messages.StepSocket(k.ID)); ok && steps.Leasable() {
+			return steps
+		}
+	}
+	return nil
+}
+
+// TurnOffer returns the offer of a call's next turn, which will receive the given input.
+func TurnOffer(ctx *apply.Context, p *processor.Processor, rec *call.Record, input uint32) *messages.TurnOffer {
+	k := ctx.MustSocket(rec.Socket)
+	retries, _ := Policy(p.Config, k, rec)
+	return &messages.TurnOffer{Input: input, Time: ctx.Now, Timelimit: timeLimit(p, k, rec), MaxRetries: uint32(retries), Trace: messages.Follows(rec.Trace)}
+}
+
+// LeaseClaimed leases a suspended call to the slot that has claimed its planned turn, and writes its
+// record. The lease replaces that of the step, so it needs no credit.
+func LeaseClaimed(ctx *apply.Context, k *socket.Socket, rec *call.Record, l *slot.Slot) {
+	unhold(ctx, k, rec)
+	stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
+	ctx.Leave(k, messages.CallState_QUEUED, rec.Size)
+	rec.TurnOffered, rec.Affinity, rec.Node = false, uint32(l.Index)+1, l.Node
+	leaseTo(ctx, ctx.Processor(l.Processor), k, rec, ctx.Recent.Calls.Arguments(ctx.Tx, rec), l)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+}
+
+// HoldStep holds a step that is RUNNING without a lease until ReleaseStep, and writes its record.
+func HoldStep(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	ctx.Leave(k, rec.State, rec.Size)
+	rec.State, rec.Session, rec.Slot, rec.Started = messages.CallState_QUEUED, "", "", 0
+	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
+	ctx.Enter(k, rec.State, rec.Size)
+	hold(ctx, k, rec, messages.Hold_HOLD_STALLED)
+	ctx.Recent.Calls.Put(ctx.Tx, rec)
+}
+
+// ReleaseStep queues a step that HoldStep has held. It does nothing to any other call.
+func ReleaseStep(ctx *apply.Context, seq uint64) {
+	rec := Load(ctx, seq)
+	if rec.Held != messages.Hold_HOLD_STALLED {
+		return
+	}
+	k := ctx.MustSocket(rec.Socket)
+	unhold(ctx, k, rec)
+	rec.Note(ctx.Now, call.Resumed, "")
+	enterMailbox(ctx, k, rec)
+	ctx.Settle(k)
+}

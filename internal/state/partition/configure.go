@@ -1,0 +1,117 @@
+package partition
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/durable"
+	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/partition/sinks"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/workflows"
+	"github.com/elasticcode/flow/messages"
+)
+
+// configureProcessor takes what the model says of a processor. Slots that run
+// another commit than the processor's get no new calls.
+func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*messages.Reply, *messages.Error) {
+	if refusal := apply.CheckID("configure", "processor", c.Processor); refusal != nil {
+		return nil, refusal
+	}
+	p := ctx.Processor(c.Processor)
+	limited := p.Config.GetRatelimit()
+	p.Replaced(ctx.Tx, ctx.Partition.Level, ctx.Now, c)
+	if p.Config.GetCanary().GetId() != c.Canary.GetId() {
+		processor.DropCounts(ctx.Tx, p.ID)
+	}
+	calls.WatchWithdrawn(ctx, p.Config, c)
+	durable.WatchVersions(ctx, p, c)
+	p.Config, p.Leaving = c, false
+	p.SaveConfig(ctx.Tx)
+	p.Credits.Limit(int(c.Concurrency))
+	p.Credits.SetStrict(c.Strict)
+	if c.Ratelimit != limited {
+		calls.SetProcessorRate(ctx, p, c.Ratelimit)
+	}
+	for _, l := range ctx.SlotsOf(p) {
+		ctx.UpdateCredit(l)
+	}
+	ctx.MarkReady(p)
+	return &messages.Reply{}, nil
+}
+
+// configureSocket takes what the model says of a socket. A socket that is being
+// deleted goes on being deleted.
+func configureSocket(ctx *apply.Context, c *messages.ConfigureSocket) (*messages.Reply, *messages.Error) {
+	if c.Socket == messages.WorkflowSocket && ctx.Partition.Level >= messages.LevelWorkflowSinks {
+		workflows.Configure(ctx, c)
+		return &messages.Reply{}, nil
+	}
+	refusal := apply.CheckID("configure", "socket", c.Socket)
+	if refusal == nil {
+		refusal = apply.CheckID("configure", "processor", c.Processor)
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	k, ok := ctx.Socket(c.Socket)
+	if ok && k.Stage == socket.Queue {
+		return nil, messages.Errorf(messages.Conflict, "configure", "socket "+c.Socket, "internal error: the ID already belongs to a queue")
+	}
+	if !ok {
+		k = ctx.NewSocket(c.Socket)
+	}
+	fresh := !ok || k.Stage == socket.Removed
+	if fresh {
+		k.Stage = socket.Open
+		ctx.Processor(c.Processor).Sockets++
+	} else if k.Config.Processor != c.Processor {
+		ctx.Processor(c.Processor).Sockets++
+		old := ctx.Processor(k.Config.Processor)
+		old.Turns.Leave(k.Number)
+		old.Sockets--
+	}
+	ctx.Rewire(k, c)
+	if c.Ratelimit != k.Config.Ratelimit {
+		calls.SetSocketRate(ctx, k, c.Ratelimit)
+	}
+	if k.Counts.Ended() > 0 && !proto.Equal(k.Config.GetRetention(), c.Retention) {
+		retention.SweepAt(ctx, k, ctx.Now)
+	}
+	old, timeout, into := k.Config.Schedule, k.Config.GateTimeout, k.Config.Sinks
+	if fresh {
+		old = nil
+	}
+	unheard := !ok || k.Config.Processor == "" // it may have been expected already
+	if !fresh && !unheard && c.Kind != k.Config.Kind {
+		calls.KindChanging(ctx, k)
+	}
+	rules := k.Config.Keys
+	k.Config = c
+	calls.BindClass(ctx, k)
+	schedules.Change(ctx, k, old)
+	sinks.Configured(ctx, k, into)
+	if unheard {
+		ctx.LearnFullTargets(k)
+	}
+	if !c.Ordered {
+		k.Holder = socket.Holder{}
+	}
+	k.SaveConfig(ctx.Tx) // from here on, a new socket can be found by its number
+	if !proto.Equal(rules, c.Keys) {
+		calls.RulesChanged(ctx, k.Number, rules)
+	}
+	if c.GateTimeout != timeout {
+		gates.ChangeTimeout(ctx, k, 0, apply.MaxWork)
+	}
+	gates.Reconcile(ctx, k, apply.MaxWork)
+	ctx.Settle(k)
+	if steps, ok := ctx.Socket(messages.StepSocket(k.ID)); ok && steps.Stage != socket.Removed {
+		return configureSocket(ctx, durable.StepConfig(c))
+	}
+	return &messages.Reply{}, nil
+}

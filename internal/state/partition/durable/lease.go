@@ -1,0 +1,190 @@
+package durable
+
+import (
+	"cmp"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/inbox"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
+	"github.com/elasticcode/flow/messages"
+)
+
+// A journal within both limits travels with the turn, which saves a worker that lacks the call a
+// round trip.
+const (
+	maxHistoryTurns = 32
+	maxHistoryBytes = 64 << 10
+)
+
+// LatestVersion is the version of the replay rules that new rounds use.
+const LatestVersion = 3
+
+// maxInputBytes limits the inputs of a turn. A turn always receives at least one pending input.
+const maxInputBytes = messages.MaxInline
+
+// Leased adds the pinned code and the turn to the start of an attempt.
+func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Record, start *messages.Start, warm bool) {
+	commit, served := rec.Step.GetCommit(), p.Config.Commit
+	if messages.IsVersion(rec.Commit) {
+		served = rec.Commit // the slot's
+	}
+	if rec.Kind.Durable() {
+		h := prepare(ctx, p, rec, start.Code)
+		if !messages.CanPrepare(served, h.Commit()) {
+			moveTo(ctx, p, rec, h, served)
+		}
+		var inputs []*messages.TurnInput
+		if h.Next.Time == 0 || plant.On(plant.TurnInputsMove) {
+			inputs = plan(ctx, rec, h)
+		} else {
+			inputs = h.InputsAfter(ctx.Tx, h.Delivered, h.Next.Through)
+		}
+		h.Save(ctx.Tx)
+		addTurn(ctx.Tx, h, start, inputs, warm)
+		commit = h.Commit()
+	} else if rec.Kind.IsStep() {
+		parent, h, open := calls.ParentOfStep(ctx.Tx, rec)
+		commit = addStep(ctx.Tx, rec, parent, h, start, warm)
+		if open && isReserved(parent, rec) && commit == p.Config.Commit && isQuiet(ctx, parent, h) {
+			start.Turn.Step.Offer = calls.TurnOffer(ctx, p, parent, h.Inputs+1)
+		}
+	}
+	useCode(ctx.Tx, start, commit, served)
+	rec.Commit = start.Commit
+}
+
+// LeasedAgain is Leased for a start that a new leader repeats. slotCommit is the code that the slot
+// serves.
+func LeasedAgain(view kv.View, rec *call.Record, start *messages.Start, slotCommit string) {
+	if rec.Kind.Durable() {
+		h := journal.MustLoad(view, rec.Seq)
+		addTurn(view, h, start, h.InputsAfter(view, h.Delivered, h.Next.Through), false)
+		useCode(view, start, h.Commit(), slotCommit)
+	} else if rec.Kind.IsStep() {
+		parent, h, _ := calls.ParentOfStep(view, rec)
+		useCode(view, start, addStep(view, rec, parent, h, start, false), slotCommit)
+	} else if commit := rec.Step.GetCommit(); commit != "" {
+		useCode(view, start, commit, slotCommit)
+	}
+}
+
+// prepare returns the head of a leased call with its code pinned. ofWorkflow is the earlier code
+// that the call must run as a step of a workflow, or nil.
+func prepare(ctx *apply.Context, p *processor.Processor, rec *call.Record, ofWorkflow *messages.Code) *journal.Head {
+	h, ok := journal.Load(ctx.Tx, rec.Seq)
+	if !ok {
+		h = &journal.Head{Seq: rec.Seq, Socket: ctx.MustSocket(rec.Socket).Number, Pin: rec.Step.GetCommit()}
+		copy(h.Seed[:], messages.Seed(rec.ID(), 0))
+		if h.Pin == "" && ofWorkflow != nil {
+			h.Pin = pin(ctx, p, ofWorkflow)
+		}
+	}
+	if plant.On(plant.PinDropped) && h.Pin != "" {
+		journal.Release(ctx.Tx, p.ID, h.Pin)
+		h.Pin = ""
+	}
+	if h.Pin == "" {
+		h.Pin = pinCurrent(ctx, p, rec)
+	}
+	if h.Upgrading && h.Trial == "" {
+		h.Trial = pinCurrent(ctx, p, rec)
+	}
+	return h
+}
+
+// plan fixes the time and the inputs of the next turn, and returns the inputs.
+func plan(ctx *apply.Context, rec *call.Record, h *journal.Head) (inputs []*messages.TurnInput) {
+	switch {
+	case h.Turns > 0:
+	case ctx.Partition.Level >= messages.LevelReplay3:
+		h.Version = 3
+	case ctx.Partition.Level >= messages.LevelReplay2:
+		h.Version = 2
+	}
+	h.Next = journal.Plan{Time: ctx.Now, Through: h.Delivered, ShouldContinue: h.NearlyFull(),
+		UnreadAnswers: h.Version >= 2 && inbox.Of(rec.Call).Unread(ctx.Tx) > 0}
+	if rec.Paused && h.Turns > 0 { // an upgrade replays the call without advancing it
+		h.Next.Time = h.Time
+		return nil
+	}
+	for total := 0; h.Next.Through < h.Inputs; h.Next.Through++ {
+		in, size := h.Input(ctx.Tx, h.Next.Through+1)
+		if total += size; len(inputs) == messages.MaxTurnInputs || len(inputs) > 0 && total > maxInputBytes {
+			// Timers must not overtake the inputs that are left for the next turn.
+			h.Next.Time = max(h.Time, inputs[len(inputs)-1].Time)
+			break
+		}
+		inputs = append(inputs, in)
+	}
+	return inputs
+}
+
+// plannedTurn returns the next turn without its number and inputs. All attempts get the same result,
+// because an answer that is added after the plan is not older than the turn.
+func plannedTurn(view kv.View, h *journal.Head) *messages.Turn {
+	t := &messages.Turn{Time: h.Next.Time, ShouldContinue: h.Next.ShouldContinue, UnreadAnswers: h.Next.UnreadAnswers}
+	if h.Version < 2 || h.Next.Through == h.Inputs {
+		return t
+	}
+	for n := range h.PendingEvents(view) {
+		if n <= h.Next.Through {
+			continue
+		}
+		if in, _ := h.Input(view, n); in.Time < cmp.Or(t.NextAnswer, t.Time) {
+			t.NextAnswer = in.Time
+		}
+	}
+	return t
+}
+
+// OpenTurn returns the turn that has been leased but not committed, or nil.
+func OpenTurn(view kv.View, h *journal.Head) *messages.Turn {
+	if h.Next.Time == 0 {
+		return nil
+	}
+	t := plannedTurn(view, h)
+	t.Number, t.Inputs = h.Turns+1, h.InputsAfter(view, h.Delivered, h.Next.Through)
+	return t
+}
+
+// addTurn adds the planned turn to a start.
+func addTurn(view kv.View, h *journal.Head, start *messages.Start, inputs []*messages.TurnInput, warm bool) {
+	t := &messages.TurnStart{
+		Turn: plannedTurn(view, h),
+		Seed: h.Seed[:], Round: h.Number, Tag: h.Tag, Upgrade: h.Trial != "", Runtime: h.Runtime, Version: h.Version,
+	}
+	t.Turn.Number, t.Turn.Inputs = h.Turns+1, inputs
+	if t.Rewinds = h.Rewind.Count; h.TriesRewind() {
+		t.Turn = trialTurn(view, h)
+	}
+	if plant.On(plant.TagIsCounter) && t.Tag != 0 {
+		t.Tag = h.Turns
+	}
+	if t.Upgrade {
+		t.Tag = 0
+	}
+	if !warm || t.Tag == 0 {
+		t.History = shortHistory(view, h, t.Turn.Number-1)
+	}
+	start.Turn = t
+	if args := h.Arguments(view); args != nil {
+		start.Arguments = args
+	}
+}
+
+// shortHistory returns the first turns of a journal, or nil if they may be too large to travel with a start.
+func shortHistory(view kv.View, h *journal.Head, turns uint32) (history []*messages.Turn) {
+	if turns > maxHistoryTurns || h.Size > maxHistoryBytes {
+		return nil
+	}
+	for n := uint32(1); n <= turns; n++ {
+		earlier, _ := h.Turn(view, n)
+		history = append(history, earlier)
+	}
+	return history
+}

@@ -1,0 +1,176 @@
+package durable
+
+import (
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
+	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/internal/state/partition/workflows"
+	"github.com/elasticcode/flow/messages"
+)
+
+// This file sends the answers and asks that commit with a method or a turn.
+
+// Reasons why an answer was not delivered. They are stored, unlike the texts of rejections.
+const (
+	reasonEnded   = "the receiver has ended, or does not wait for this event"
+	reasonMissing = "the receiver does not exist"
+)
+
+// reasonOf returns the stored reason for a rejection.
+func reasonOf(refusal *messages.Error) string {
+	switch {
+	case errors.Is(refusal, messages.Exhausted):
+		return "the receiver has too many unread answers"
+	case errors.Is(refusal, messages.Denied):
+		return "the receiver follows a call of another user"
+	case errors.Is(refusal, messages.NotFound):
+		return reasonMissing
+	case errors.Is(refusal, messages.Invalid):
+		return "the receiver is not a call of a durable function"
+	}
+	return reasonEnded
+}
+
+// sendAnswer carries out a turn's request that answers an event, and completes what the journal
+// stores of it.
+func sendAnswer(ctx *apply.Context, rec *call.Record, h *journal.Head, r, stored *messages.Request) {
+	stored.Event = call.Cut(r.Event, maxText)
+	to, f := messages.CallIDFrom(r.Call), rejection(r)
+	if f == nil && r.Of != 0 {
+		child, open := h.Child(ctx.Tx, r.Of)
+		if to = child.ID; !open {
+			f = &messages.Failure{Type: messages.FailureUndeliverable, Message: reasonEnded}
+		}
+	}
+	id := messages.ChildID(rec.ID(), h.ChildSeed(), r.Digest, r.Ordinal, to.Partition())
+	switch asks := r.Kind == messages.RequestKind_REQUEST_ASK; {
+	case f != nil:
+		if asks {
+			h.AddInput(ctx.Tx, &messages.TurnInput{Time: ctx.Now, Request: r.Number, State: messages.CallState_FAILED, Error: f})
+		}
+		if !asks || !r.Awaited {
+			rec.Note(ctx.Now, call.Undelivered, stored.Event+": "+f.Message)
+		}
+	case asks:
+		Journals{}.SendAnswer(ctx, rec, r, to, id, &messages.Step{Request: r.Number, Round: h.Number, Hops: rec.Hops})
+		h.AddChild(ctx.Tx, journal.Child{Request: r.Number, Turn: h.Turns + 1, ID: id})
+		stored.Call = id.Bytes()
+	default:
+		Journals{}.SendAnswer(ctx, rec, r, to, id, nil)
+	}
+}
+
+// SendAnswer delivers the answer or ask of a request later in the same command, after the calls of
+// earlier requests.
+func (Journals) SendAnswer(ctx *apply.Context, sender *call.Record, r *messages.Request, to, id messages.CallID, step *messages.Step) {
+	account := calls.AccountOf(ctx, ctx.MustSocket(sender.Socket))
+	a := &messages.Answer{Event: r.Event, Path: r.Path, Refuse: r.Refusal != nil, Reason: r.GetRefusal(), By: account, Id: id.String(),
+		AnyOwner: r.AnyOwner, Sender: sender.Id}
+	if given := r.Arguments.GetPositional(); len(given) > 0 {
+		a.Value = given[0]
+	}
+	switch r.Kind {
+	case messages.RequestKind_REQUEST_ANSWER_SOCKET:
+		post(ctx, messages.GroupID(r.Partition), &messages.AnswerSocket{Socket: r.Socket, Tags: r.Tags, Answer: a}, AnswerSocket)
+	case messages.RequestKind_REQUEST_ASK:
+		e := &messages.Enqueue{Id: id.Bytes(), Owner: account, Tracking: sender.Tracking, Parent: sender.Id, Trace: messages.Follows(sender.Trace)}
+		if a.Workflow = to.Bytes(); step != nil {
+			e.Flowparent = sender.Id
+		}
+		post(ctx, to.Partition(), &messages.Ask{Answer: a, Call: e, Step: step}, Ask)
+	default:
+		a.Workflow = to.Bytes()
+		post(ctx, to.Partition(), a, Answer)
+	}
+}
+
+// post applies a command in this partition, or mails it to another. do reports its own rejections.
+func post[M proto.Message](ctx *apply.Context, to messages.GroupID, m M, do func(*apply.Context, M) (*messages.Reply, *messages.Error)) {
+	ctx.Later(func() {
+		if to != ctx.Group {
+			values.Mail(ctx, to, m)
+			return
+		}
+		workflows.Advance(ctx) // a workflow must have started, and have consumed the previous answer
+		_, _ = do(ctx, m)
+		ctx.Same = false
+	})
+}
+
+// Answer answers an event of a durable call or a workflow. If a transaction sent the answer, its
+// history records a rejection.
+func Answer(ctx *apply.Context, m *messages.Answer) (*messages.Reply, *messages.Error) {
+	reply, refusal := route(ctx, m)
+	if refusal != nil && len(m.Sender) > 0 {
+		reportAnswer(ctx, m, reasonOf(refusal))
+		return &messages.Reply{}, nil
+	}
+	return reply, refusal
+}
+
+func route(ctx *apply.Context, m *messages.Answer) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(m.Workflow)
+	place, ok := call.Find(ctx.Tx, id)
+	if !ok {
+		return nil, retention.Missing(ctx.Tx, "answer", id)
+	}
+	rec := call.At(ctx.Tx, place)
+	if rec.Kind.Durable() {
+		to, refusal := answer(ctx, rec, m)
+		switch {
+		case refusal != nil:
+			return nil, refusal
+		case to == nil:
+			return ctx.Unchanged(reply(rec)), nil
+		}
+		return reply(rec), nil
+	}
+	if rec.Answered() && len(m.Sender) > 0 { // for a client, the API finds the returned workflow
+		if returned, ok := call.Find(ctx.Tx, messages.CallIDFrom(rec.Workflow)); ok {
+			place = returned
+		}
+	}
+	return workflows.Answer(ctx, place, m)
+}
+
+// reportAsk fails an ask that was not delivered. A plain method cannot wait for one, so it gets a note.
+func reportAsk(ctx *apply.Context, m *messages.Ask, reason string) {
+	if m.Step == nil {
+		reportAnswer(ctx, m.Answer, reason)
+		return
+	}
+	ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Home: messages.CallIDFrom(m.Answer.Sender).Partition(), Ended: &messages.EndedStep{
+		Step: m.Step, Call: m.Call.Id, Parent: m.Answer.Sender, State: messages.CallState_FAILED,
+		Error: &messages.Failure{Type: messages.FailureUndeliverable, Message: reason}}})
+}
+
+// reportAnswer records in the sender's history that an answer was not delivered.
+func reportAnswer(ctx *apply.Context, a *messages.Answer, reason string) {
+	m := &messages.Undelivered{Call: a.Sender, Note: call.Said(a.Event + ": " + reason)}
+	if len(a.Workflow) > 0 {
+		m.Note = call.Said(fmt.Sprintf("%s to call %s: %s", a.Event, messages.CallIDFrom(a.Workflow), reason))
+	}
+	if to := messages.CallIDFrom(a.Sender).Partition(); to != ctx.Group {
+		values.Mail(ctx, to, m)
+	} else {
+		Undelivered(ctx, m)
+	}
+}
+
+// Undelivered adds a note to a call's history. It does nothing if retention has dropped the call.
+func Undelivered(ctx *apply.Context, m *messages.Undelivered) *messages.Reply {
+	if place, ok := call.Find(ctx.Tx, messages.CallIDFrom(m.Call)); ok {
+		rec := calls.Load(ctx, place.Seq)
+		rec.Note(ctx.Now, call.Undelivered, m.Note)
+		ctx.Recent.Calls.Put(ctx.Tx, rec)
+	}
+	return &messages.Reply{}
+}

@@ -1,0 +1,184 @@
+package erasure
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/actor"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/dead"
+	"github.com/elasticcode/flow/internal/state/partition/state/gate"
+	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Limits of one page.
+const (
+	maxFound    = 2048
+	maxArrivals = 20_000
+	maxBlocks   = 32
+)
+
+// A cursor is one of these bytes, followed by a position. Arrivals come first, because one may join a
+// new call during the search.
+const (
+	atArrivals = iota
+	atCalls
+	atBlocks
+)
+
+func cursor(part byte, position uint64) []byte {
+	if position == 0 {
+		return nil
+	}
+	return binary.BigEndian.AppendUint64([]byte{part}, position)
+}
+
+// search holds one page of an ErasableQuery.
+type search struct {
+	inspector
+	query         *messages.ErasableQuery
+	parents, runs map[string]bool
+	actors        map[string][]*messages.EraseActor // by ID
+	sockets       map[string]*messages.ConfigureSocket
+	page          *messages.ErasablePage
+}
+
+// Search returns a page of the calls, arrivals or blocks that a query selects.
+func Search(view kv.View, q *messages.ErasableQuery) *messages.ErasablePage {
+	s := search{inspector: inspector{view: view}, query: q, parents: setOf(q.Parents), runs: setOf(q.Runs),
+		actors: map[string][]*messages.EraseActor{}, sockets: map[string]*messages.ConfigureSocket{}, page: new(messages.ErasablePage)}
+	part, from := byte(atArrivals), uint64(0)
+	if len(q.From) == 9 {
+		part, from = q.From[0], binary.BigEndian.Uint64(q.From[1:])
+	}
+	switch {
+	case len(q.Ids) > 0:
+		s.lookUp()
+	case q.Remains:
+		blocks, next := call.ToBlank(view, from, maxBlocks)
+		s.page.Blocks, s.page.Next = blocks, cursor(atBlocks, next)
+	case part == atCalls:
+		s.scanCalls(from)
+	case len(q.Parents) == 0 || s.scanArrivals(from):
+		s.scanCalls(0)
+	}
+	return s.page
+}
+
+func setOf(ids [][]byte) map[string]bool {
+	set := make(map[string]bool, len(ids))
+	for _, id := range ids {
+		set[string(id)] = true
+	}
+	return set
+}
+
+func (s *search) lookUp() {
+	for _, id := range s.query.Ids {
+		if place, ok := call.Find(s.view, messages.CallIDFrom(id)); ok {
+			s.addCall(call.At(s.view, place))
+		} else if a, ok := gate.Find(s.view, messages.CallIDFrom(id)); ok {
+			s.addArrival(a)
+		}
+	}
+}
+
+// scanArrivals reports whether it has reached the last arrival.
+func (s *search) scanArrivals(from uint64) bool {
+	read := 0
+	for a := range gate.Ascend(s.view, from) {
+		if read++; read > maxArrivals || len(s.page.Calls) == maxFound {
+			s.page.Next = cursor(atArrivals, a.Seq)
+			return false
+		}
+		if a.State != messages.ArrivalState_ARRIVAL_CONSUMED && (s.isParent(a.Parent) || s.isParent(a.Flowparent)) {
+			s.addArrival(a)
+		}
+	}
+	return true
+}
+
+func (s *search) scanCalls(from uint64) {
+	for i, a := range s.query.Actors {
+		s.actors[a.ActorId] = append(s.actors[a.ActorId], a)
+		if class, ok := actor.FindClass(s.view, a.Processor, a.Class); ok && actor.Exists(s.view, keyed.ID{Scope: class.Scope, Name: a.ActorId}) {
+			s.page.Actors = append(s.page.Actors, uint32(i))
+		}
+	}
+	places, next := call.Search(s.view, from, maxFound, func(c *messages.Call) bool {
+		return slices.Contains(c.Tags, s.query.Tag) || s.ofActor(c) || s.runs[string(c.Tracking)] || slices.ContainsFunc(parentsOf(c), s.isParent)
+	})
+	for _, place := range places {
+		s.addCall(call.At(s.view, place))
+	}
+	s.page.Next = cursor(atCalls, next)
+}
+
+func (s *search) isParent(id []byte) bool { return s.parents[string(id)] }
+
+// parentsOf returns the calls and arrivals whose erasure includes a call. A reminder has none. It gets
+// no data from the call that set it, and its actor may serve other customers.
+func parentsOf(c *messages.Call) [][]byte {
+	if c.Reminder {
+		return nil
+	}
+	parents := slices.Concat(c.Parents, c.Arrivals)
+	for _, id := range [...][]byte{c.Parent, c.Flowparent, c.Asked} {
+		if len(id) > 0 {
+			parents = append(parents, id)
+		}
+	}
+	return parents
+}
+
+// ofActor reports whether a call belongs to one of the query's actors. It compares names, because a class
+// that was removed and deployed again has a new scope.
+func (s *search) ofActor(c *messages.Call) bool {
+	return slices.ContainsFunc(s.actors[c.MailboxKey], func(a *messages.EraseActor) bool {
+		config := s.socket(c.Socket)
+		name := config.GetFunction()
+		if a.Processor == "" {
+			name = config.GetName()
+		}
+		class, _ := messages.SplitMethod(name)
+		return config.GetKind().Method() && class == a.Class && (a.Processor == "" || a.Processor == config.Processor)
+	})
+}
+
+func (s *search) socket(id string) *messages.ConfigureSocket {
+	if s.sockets[id] == nil {
+		if k, ok := socket.Load(s.view, id, nil); ok {
+			s.sockets[id] = k.Config
+		}
+	}
+	return s.sockets[id]
+}
+
+func (s *search) addCall(rec *call.Record) {
+	e := &messages.Erasable{Id: rec.Id, Tracking: rec.Tracking, Parents: parentsOf(rec.Call), Socket: rec.Socket, Name: rec.Name,
+		Key: rec.MailboxKey, Ended: ended(rec), Sinks: s.socket(rec.Socket).GetSinks()}
+	if !cancellable(rec) || !s.ofActor(rec.Call) {
+		e.Obstacle = s.obstacle(rec)
+	}
+	if rec.Step != nil {
+		e.NeededBy = rec.Flowparent
+	} else if rec.Blocking {
+		e.NeededBy = rec.Parent
+	}
+	s.page.Calls = append(s.page.Calls, e)
+}
+
+func (s *search) addArrival(a *messages.Arrival) {
+	e := &messages.Erasable{Id: a.Id, Tracking: a.Tracking, Parents: parentsOf(&messages.Call{Parent: a.Parent, Flowparent: a.Flowparent}),
+		Socket: a.Socket, Name: a.Name, Ended: true}
+	switch id := messages.CallIDFrom(a.Id); a.State {
+	case messages.ArrivalState_ARRIVAL_WAITING:
+		e.Ended, e.Obstacle = false, "waiting at a gate"
+	case messages.ArrivalState_ARRIVAL_DEAD:
+		e.Redriven = dead.RedrivenID(id, id.Partition()).Bytes()
+	}
+	s.page.Calls = append(s.page.Calls, e)
+}

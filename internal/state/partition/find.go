@@ -1,0 +1,139 @@
+package partition
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/messages"
+)
+
+// maxSearched limits the calls that are searched for one page, because their values are read too.
+const maxSearched = 5000
+
+// FindCalls returns the calls of a list that match a text or an error, newest first. A page can be
+// empty and still have a next page. It reports how many calls were searched and how far back.
+func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *messages.CallPage {
+	l := newListing(view, q.List)
+	l.search = &search{kind: q.Type, texts: spellings(q.Text)}
+	page := &messages.CallPage{Total: int64(l.total())}
+	from, ok := l.from(cursor)
+	if !ok {
+		return page
+	}
+	if q.Until > 0 {
+		from = upTo(view, q.Until, from)
+	}
+	rows := min(max(int(q.List.Rows), 1), messages.MaxPageRows)
+	w := newWaits(view, now)
+	page.Next = l.walk(from, 0, func(rec *call.Record) (more bool) {
+		w.explain(rec)
+		call.Fill(view, rec)
+		page.Calls = append(page.Calls, rec.Call)
+		return len(page.Calls) < rows
+	})
+	page.Looked, page.Reached = l.search.looked, l.search.reached
+	return page
+}
+
+// FindAlternates returns the calls that have an alternate of an ID, because another scope used their
+// key first. It checks every socket and queue, and the workflows of one owner.
+func FindAlternates(view kv.View, q *messages.KeyQuery, now int64) *messages.CallPage {
+	page := &messages.CallPage{}
+	for _, k := range socket.States(view) {
+		if c, ok := GetCall(view, messages.CallIDFrom(q.Id).Alternate(messages.ScopeOf(socket.ID(view, k.Number), q.Owner)), false, now); ok {
+			page.Calls = append(page.Calls, c)
+		}
+	}
+	return page
+}
+
+// search is the query and progress of FindCalls.
+type search struct {
+	kind  string   // error type; empty matches any
+	texts [][]byte // lowercase alternatives, one of which must occur; empty matches any call
+
+	looked  int64
+	reached int64 // when the last searched call was received
+}
+
+// spellings returns the forms that a text can have in JSON: with escaped quotes, and with non-ASCII
+// characters escaped as Python does.
+func spellings(text string) (all [][]byte) {
+	if text == "" {
+		return nil
+	}
+	add := func(b []byte) {
+		if b = bytes.ToLower(b); !slices.ContainsFunc(all, func(have []byte) bool { return bytes.Equal(have, b) }) {
+			all = append(all, b)
+		}
+	}
+	add([]byte(text))
+	var escaped bytes.Buffer
+	to := json.NewEncoder(&escaped)
+	to.SetEscapeHTML(false)
+	if to.Encode(text) != nil {
+		return all
+	}
+	inner := bytes.TrimSuffix(bytes.TrimPrefix(bytes.TrimSpace(escaped.Bytes()), []byte{'"'}), []byte{'"'})
+	add(inner)
+	add(ascii(inner))
+	return all
+}
+
+// ascii escapes non-ASCII characters as in JSON.
+func ascii(text []byte) (plain []byte) {
+	for _, r := range string(text) {
+		switch {
+		case r < utf8.RuneSelf:
+			plain = append(plain, byte(r))
+		case r > 0xffff:
+			high, low := utf16.EncodeRune(r)
+			plain = fmt.Appendf(plain, "\\u%04x\\u%04x", high, low)
+		default:
+			plain = fmt.Appendf(plain, "\\u%04x", r)
+		}
+	}
+	return plain
+}
+
+// finds reports whether a call matches the search.
+func (s *search) finds(view kv.View, rec *call.Record) bool {
+	if s == nil {
+		return true
+	}
+	s.reached = rec.Received
+	if s.kind != "" && !rec.Error.IsA(s.kind) {
+		return false
+	}
+	if len(s.texts) == 0 {
+		return true
+	}
+	for _, text := range []string{rec.Name, messages.CallIDFrom(rec.Id).String(), messages.CallIDFrom(rec.Tracking).String(), rec.RoutingKey,
+		rec.GetError().GetType(), rec.GetError().GetMessage()} {
+		if s.in([]byte(text)) {
+			return true
+		}
+	}
+	inValue := func(value []byte) bool { return s.in(messages.ExportBlobs(value, rec.ID())) }
+	if inValue(call.Result(view, rec)) {
+		return true
+	}
+	given := call.Arguments(view, rec)
+	return slices.ContainsFunc(given.GetPositional(), inValue) ||
+		slices.ContainsFunc(given.GetNamed(), func(v *messages.NamedValue) bool { return s.in([]byte(v.Name)) || inValue(v.Value) })
+}
+
+func (s *search) in(value []byte) bool {
+	if len(value) == 0 {
+		return false
+	}
+	small := bytes.ToLower(value)
+	return slices.ContainsFunc(s.texts, func(text []byte) bool { return bytes.Contains(small, text) })
+}

@@ -1,0 +1,238 @@
+// Package gates joins messages. Values that plugs and clients send for single arguments wait at the
+// socket's gate until they form a complete call.
+package gates
+
+import (
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/dead"
+	"github.com/elasticcode/flow/internal/state/partition/state/gate"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/internal/state/storedtext"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Commands lists the commands that can send to a gate.
+var Commands = []apply.Command{apply.On(Arrive), apply.On(enqueue)}
+
+// Arrive accepts a plug's message from another partition. A duplicate changes nothing.
+func Arrive(ctx *apply.Context, m *messages.Arrive) (*messages.Reply, *messages.Error) {
+	id, refusal := calls.ReadID(ctx, m.Id, 1)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if refusal := values.CheckPresent(ctx, "deliver", id.String, values.ReferencesIn(m)); refusal != nil {
+		return nil, refusal
+	}
+	Deliver(ctx, m)
+	return &messages.Reply{}, nil
+}
+
+// Deliver turns a plug's message into a call, queues it at a gate, or makes it a dead letter. It
+// never rejects the message, because the source no longer has it.
+func Deliver(ctx *apply.Context, m *messages.Arrive) {
+	id := messages.CallIDFrom(m.Id)
+	if calls.Known(ctx, id) {
+		return
+	}
+	a := &messages.Arrival{
+		Id: m.Id, Socket: m.Socket, Name: m.Name, Argument: m.Argument, Value: m.Value, Plug: m.Plug, PlugName: m.PlugName,
+		Owner: m.Owner, Priority: m.Priority, Tracking: m.Tracking, Parent: m.Parent,
+		Taskparent: m.Taskparent, Flowparent: m.Flowparent, Hops: m.Hops, Trace: m.Trace,
+	}
+	k, ok := ctx.Socket(m.Socket)
+	switch {
+	case !ok || k.Stage == socket.Removed:
+		NewDeadLetter(ctx, a, storedtext.TargetGone.At(ctx.Partition.Level, m.Name))
+		return
+	case k.Stage != socket.Open:
+		NewDeadLetter(ctx, a, storedtext.TargetDeleting.At(ctx.Partition.Level, k.Config.Name))
+		return
+	case m.Hops > messages.MaxHops:
+		NewDeadLetter(ctx, a, storedtext.TooManyHops.At(ctx.Partition.Level, messages.MaxHops))
+		return
+	}
+	a.Name = k.Config.Name
+	inputs := gate.Inputs(k.Config)
+	if len(inputs) == 0 {
+		makeSingleCall(ctx, k, a)
+		return
+	}
+	in, ok := InputFor(k, inputs, m.Plug, m.Argument)
+	if !ok {
+		NewDeadLetter(ctx, a, storedtext.UnexpectedPlug.At(ctx.Partition.Level, a.Name, m.PlugName))
+		return
+	}
+	admit(ctx, k, in, a)
+}
+
+// InputFor returns the gate input that a message fills. The message comes from a plug or is a
+// client's retried message.
+func InputFor(k *socket.Socket, inputs []gate.Input, plug, argument string) (gate.Input, bool) {
+	if plug == "" {
+		return gate.ForName(inputs, argument)
+	}
+	return gate.ForPlug(k.Config, inputs, plug, argument)
+}
+
+// makeSingleCall creates a call from one message.
+func makeSingleCall(ctx *apply.Context, k *socket.Socket, a *messages.Arrival) {
+	args := gate.Single(a.Argument, a.Value)
+	size := call.Size(args)
+	rec := calls.Accept(ctx, k, messages.CallIDFrom(a.Id), asEnqueue(a, a.Id, args), size)
+	rec.Hops, rec.Plug = a.Hops, a.PlugName
+	calls.Wait(ctx, k, rec)
+}
+
+// asEnqueue returns an Enqueue command with the run and parent of an arrival.
+func asEnqueue(a *messages.Arrival, id []byte, args *messages.Arguments) *messages.Enqueue {
+	return &messages.Enqueue{Id: id, Socket: a.Socket, Arguments: args, Owner: a.Owner, Priority: a.Priority,
+		Tracking: a.Tracking, Parent: a.Parent, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Trace: a.Trace}
+}
+
+// admit queues an arrival at the gate, and creates a call if it was the last missing input.
+func admit(ctx *apply.Context, k *socket.Socket, in gate.Input, a *messages.Arrival) {
+	a.Input = in.Key
+	if held := k.Gate.Of(in.Key); held >= gate.Limit(k.Config) && gate.DeadLetters(k.Config) {
+		NewDeadLetter(ctx, a, storedtext.GateFull.At(ctx.Partition.Level, a.Name, held, in.Shown()))
+		return
+	}
+	record(ctx, a)
+	setTimeout(ctx, k, a)
+	k.Gate.Put(ctx.Tx, k.Number, a)
+	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
+	gate.Save(ctx.Tx, a)
+	join(ctx, k, a)
+	ctx.Settle(k)
+}
+
+// record assigns an arrival's position and indexes its ID.
+func record(ctx *apply.Context, a *messages.Arrival) {
+	ctx.AssignPlaces(messages.CallIDFrom(a.Id), &ctx.Partition.Arrivals, 1)
+	a.Seq, a.Received = ctx.Partition.Arrivals, ctx.Now
+	gate.Remember(ctx.Tx, a)
+	values.AddNames(ctx, gate.References(a))
+}
+
+// NewDeadLetter creates a dead letter from a message that no socket accepts.
+func NewDeadLetter(ctx *apply.Context, a *messages.Arrival, reason string) {
+	record(ctx, a)
+	makeDeadLetter(ctx, a, reason)
+}
+
+// makeDeadLetter turns an arrival that is not waiting at a gate into a dead letter.
+func makeDeadLetter(ctx *apply.Context, a *messages.Arrival, reason string) {
+	a.State, a.Ended, a.Reason, a.Expires = messages.ArrivalState_ARRIVAL_DEAD, ctx.Now, reason, 0
+	gate.Save(ctx.Tx, a)
+	retention.PutLetter(ctx, dead.Letter{At: ctx.Now, Kind: dead.Arrival, Seq: a.Seq})
+	retention.ArrivalEnded(ctx, a)
+}
+
+// enqueue accepts a client's call, or a client's argument for the socket's gate.
+func enqueue(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *messages.Error) {
+	if e.ToGate {
+		return await(ctx, e)
+	}
+	return calls.Enqueue(ctx, e)
+}
+
+// await queues a client's argument at the socket's gate.
+func await(ctx *apply.Context, e *messages.Enqueue) (*messages.Reply, *messages.Error) {
+	k, id, reply, refusal := calls.Admit(ctx, e)
+	if k == nil {
+		return reply, refusal
+	}
+	subject := "socket " + k.Config.Name
+	inputs := gate.Inputs(k.Config)
+	if len(inputs) == 0 {
+		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "this function is not set up to receive its arguments separately").
+			WithHint("send all arguments with --data")
+	}
+	if len(e.Arguments.GetNamed()) != 1 || len(e.Arguments.GetPositional()) != 0 {
+		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "to send a function's arguments separately, pass exactly one named argument in each request")
+	}
+	named := e.Arguments.Named[0]
+	in, ok := gate.ForName(inputs, named.Name)
+	if !ok {
+		return nil, messages.Errorf(messages.Invalid, calls.OpRun, subject, "the function has no argument %s that can be sent separately", named.Name).
+			WithHint("the function waits for: %s", gate.Shown(inputs))
+	}
+	if refusal := CheckInput(calls.OpRun, k, in); refusal != nil {
+		return nil, refusal
+	}
+	a := &messages.Arrival{Id: id.Bytes(), Socket: k.ID, Name: k.Config.Name, Argument: named.Name, Value: named.Value,
+		Owner: e.Owner, Priority: e.Priority, Tracking: e.Tracking, Parent: e.Parent,
+		Taskparent: e.Taskparent, Flowparent: e.Flowparent, Content: e.Content, Trace: e.Trace}
+	if messages.CallIDFrom(a.Tracking).IsZero() {
+		a.Tracking = runToFill(ctx, k, inputs, in, id)
+	}
+	admit(ctx, k, in, a)
+	return apply.Enqueued(id, ctx.StateOfArrival(a), false), nil
+}
+
+// maxFilled limits the arrivals per input that runToFill examines.
+const maxFilled = 1000
+
+// runToFill returns the run for an argument that a client sends to a gate without a run. Such
+// arguments are joined first in, first out. If the gate joins by run automatically, the argument
+// belongs to the oldest run that clients started there and that lacks it.
+func runToFill(ctx *apply.Context, k *socket.Socket, inputs []gate.Input, in gate.Input, id messages.CallID) []byte {
+	var oldest *messages.Arrival
+	for _, other := range inputs {
+		if in.Run == 0 || other.Run != in.Run || other.Key == in.Key || k.Config.Correlate != "" {
+			continue
+		}
+		for _, seq := range waiting(ctx, k, other.Key, maxFilled) {
+			if oldest != nil && seq > oldest.Seq {
+				break
+			}
+			if a := gate.Get(ctx.Tx, seq); a.Plug == "" && gate.Lacks(ctx.Tx, k.Number, in, messages.CallIDFrom(a.Tracking)) {
+				oldest = a
+				break
+			}
+		}
+	}
+	if oldest == nil {
+		return id.Bytes()
+	}
+	return oldest.Tracking
+}
+
+// CheckInput returns a rejection if a gate input is full.
+func CheckInput(op string, k *socket.Socket, in gate.Input) *messages.Error {
+	held := k.Gate.Of(in.Key)
+	if held < gate.Limit(k.Config) {
+		return nil
+	}
+	refusal := messages.Errorf(messages.Exhausted, op, "socket "+k.Config.Name, "too many values for %s are already waiting for the function's other arguments (limit %d)", in.Shown(), held)
+	refusal.RetryAfter = apply.FullRetry
+	return refusal.WithHint("send the other arguments first")
+}
+
+// Cancel removes an arrival from its gate. If the arrival has already joined a call, nothing
+// changes and the reply has that call's state.
+func Cancel(ctx *apply.Context, a *messages.Arrival, reason string) *messages.Reply {
+	if a.State != messages.ArrivalState_ARRIVAL_WAITING {
+		return ctx.Unchanged(calls.CallReply(gate.AsCall(ctx.Tx, a)))
+	}
+	k := ctx.MustSocket(a.Socket)
+	withdrawArrival(ctx, k, a)
+	a.State, a.Ended, a.Reason, a.Expires = messages.ArrivalState_ARRIVAL_CANCELLED, ctx.Now, call.Said(reason), 0
+	gate.Save(ctx.Tx, a)
+	retention.ArrivalEnded(ctx, a)
+	ctx.Settle(k)
+	return calls.CallReply(gate.UnjoinedCall(a))
+}
+
+// withdrawArrival removes a waiting arrival from its gate.
+func withdrawArrival(ctx *apply.Context, k *socket.Socket, a *messages.Arrival) {
+	k.Gate.Take(ctx.Tx, k.Number, a)
+	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
+	if a.Expires != 0 {
+		timer.Drop(ctx.Tx, TimeoutTimer(a))
+	}
+}

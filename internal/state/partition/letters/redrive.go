@@ -1,0 +1,183 @@
+// Package letters retries, edits and drops dead letters.
+package letters
+
+import (
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/durable"
+	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/queues"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/dead"
+	"github.com/elasticcode/flow/internal/state/partition/state/gate"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/workflows"
+	"github.com/elasticcode/flow/internal/state/storedtext"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Redrive retries dead letters, each as a new call or message.
+func Redrive(ctx *apply.Context, c *messages.RedriveDead) (*messages.Reply, *messages.Error) {
+	return each(ctx, opRedrive, c.Ids, func(id messages.CallID) (*messages.Reply, *messages.Error) {
+		return redriveOne(ctx, id, c.Owner, c.Successor)
+	})
+}
+
+// RedriveLatest retries a call, or the last of its redrives, if that is a dead letter. It reports whether
+// it did.
+func RedriveLatest(ctx *apply.Context, id messages.CallID) (bool, *messages.Error) {
+	for ; calls.Known(ctx, id); id = dead.RedrivenID(id, ctx.Group) {
+		if _, ok := dead.Find(ctx.Tx, id); ok {
+			_, refusal := redriveOne(ctx, id, "", "")
+			return refusal == nil, refusal
+		}
+	}
+	return false, nil
+}
+
+// redriveOne retries one dead letter. A repeated request returns the result of the first.
+func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string) (*messages.Reply, *messages.Error) {
+	l, ok := dead.Find(ctx.Tx, id)
+	if !ok {
+		again := dead.RedrivenID(id, ctx.Group)
+		if place, known := call.Find(ctx.Tx, again); known {
+			return apply.Enqueued(again, call.At(ctx.Tx, place).State, true), nil
+		}
+		if a, known := ctx.FindArrival(again); known {
+			return apply.Enqueued(again, ctx.StateOfArrival(a), true), nil
+		}
+		if d, known := retention.Remembered(ctx, again, 1); known {
+			return calls.EnqueuedAndDropped(again, d.State), nil
+		}
+		return nil, noLetter(opRedrive, id)
+	}
+	if owner == "" {
+		owner = l.Shown().Owner
+	}
+	if l.Arrival != nil {
+		return redriveArrival(ctx, l, owner)
+	}
+	again, arguments := l.Redriven(ctx.Group), l.Arguments(ctx.Tx)
+	if l.Call.Socket == messages.WorkflowSocket {
+		return redriveWorkflow(ctx, l, &messages.Enqueue{Tags: l.Call.Tags, Id: again.Bytes(), Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
+			Tracking: l.Call.Tracking, Parent: l.Call.Id, Trace: messages.Follows(l.Call.Trace)})
+	}
+	if _, edited := dead.Edited(ctx.Tx, l.Letter); l.Call.Kind.Durable() && !edited { // other arguments would not match the journal
+		reply, refusal := durable.Again(ctx, l.Call, &messages.RerunCall{Call: &messages.Enqueue{Id: again.Bytes(), Owner: owner, Tracking: l.Call.Tracking}, Successor: successor})
+		if refusal == nil {
+			retention.DropLetter(ctx, l.Letter)
+		}
+		return reply, refusal
+	}
+	size := call.Size(arguments)
+	k, refusal := target(ctx, id, l, successor)
+	if refusal == nil {
+		refusal = calls.CheckArguments(ctx, again, opRedrive, func() string { return "dead letter " + id.String() }, arguments)
+	}
+	if refusal == nil {
+		refusal = calls.CheckCapacity(ctx, k, 1, size)
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	if !plant.On(plant.LetterStays) {
+		retention.DropLetter(ctx, l.Letter)
+	}
+	rec := calls.Accept(ctx, k, again, &messages.Enqueue{Id: again.Bytes(), Socket: k.ID, Arguments: arguments, Owner: owner, Priority: l.Call.Priority,
+		Tracking: l.Call.Tracking, Parent: l.Call.Id, Taskparent: l.Call.Taskparent, Flowparent: l.Call.Flowparent, Trace: messages.Follows(l.Call.Trace), Tags: l.Call.Tags,
+		Policy: l.Call.Policy}, size)
+	rec.Events[0].Note = storedtext.Redriven.At(ctx.Partition.Level, id.String())
+	calls.KeepTick(ctx, rec, l.Call)
+	workflows.RunsAgain(ctx, l.Call.Workflow, rec.Id)
+	calls.Wait(ctx, k, rec)
+	return apply.Enqueued(again, rec.State, false), nil
+}
+
+// redriveWorkflow reruns a workflow from the failed step, or from the start if its input was
+// edited.
+func redriveWorkflow(ctx *apply.Context, l dead.Content, c *messages.Enqueue) (*messages.Reply, *messages.Error) {
+	_, edited := dead.Edited(ctx.Tx, l.Letter)
+	if !workflows.Again(ctx, l.Call, c, edited) {
+		return nil, messages.Errorf(messages.Invalid, opRedrive, "dead letter "+messages.CallIDFrom(l.Call.Id).String(), "this failed call is part of workflow %s, and cannot be retried on its own", messages.CallIDFrom(l.Call.Flowparent)).
+			WithHint("retry that workflow instead")
+	}
+	retention.DropLetter(ctx, l.Letter)
+	return apply.Enqueued(messages.CallIDFrom(c.Id), messages.CallState_RUNNING, false), nil
+}
+
+// redriveArrival delivers a message to its target again. The hop count restarts, because a user
+// asked for the retry.
+func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages.Reply, *messages.Error) {
+	a, again := l.Arrival, l.Redriven(ctx.Group)
+	if q, ok := ctx.Socket(a.Socket); ok && q.Stage == socket.Queue { // a source could not publish the message
+		reply, refusal := queues.Publish(ctx, &messages.Publish{Id: again.Bytes(), Queue: q.ID, RoutingKey: a.RoutingKey, Arguments: l.Arguments(ctx.Tx), Owner: owner})
+		if refusal == nil {
+			retention.DropLetter(ctx, l.Letter)
+		}
+		return reply, refusal
+	}
+	k, refusal := target(ctx, messages.CallIDFrom(a.Id), l, "")
+	if refusal != nil {
+		return nil, refusal
+	}
+	if !l.IsMessage() {
+		arguments := l.Arguments(ctx.Tx)
+		if refusal := calls.CheckCapacity(ctx, k, 1, call.Size(arguments)); refusal != nil {
+			return nil, refusal
+		}
+		retention.DropLetter(ctx, l.Letter)
+		queues.Deliver(ctx, &messages.Publish{Id: a.Parent, Arguments: arguments, Owner: owner, Priority: a.Priority}, &messages.Copy{Id: again.Bytes(), Socket: a.Socket, Name: a.Name})
+		return apply.Enqueued(again, messages.CallState_QUEUED, false), nil
+	}
+	value := l.Value(ctx.Tx)
+	if refusal := checkReadmission(ctx, k, a, value); refusal != nil {
+		return nil, refusal
+	}
+	retention.DropLetter(ctx, l.Letter)
+	gates.Deliver(ctx, &messages.Arrive{Id: again.Bytes(), Socket: a.Socket, Name: a.Name, Plug: a.Plug, PlugName: a.PlugName, Argument: a.Argument, Value: value,
+		Parent: a.Parent, Tracking: a.Tracking, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Owner: owner, Priority: a.Priority, Trace: a.Trace})
+	state := messages.CallState_QUEUED
+	if fresh, atGate := ctx.FindArrival(again); atGate {
+		state = ctx.StateOfArrival(fresh)
+	}
+	return apply.Enqueued(again, state, false), nil
+}
+
+// target returns the socket that receives a retried letter.
+func target(ctx *apply.Context, id messages.CallID, l dead.Content, successor string) (*socket.Socket, *messages.Error) {
+	c := l.Shown()
+	if k := calls.SocketOrSuccessor(ctx, c.Socket, successor); k != nil && k.Stage == socket.Open {
+		return k, nil
+	}
+	return nil, messages.Errorf(messages.NotFound, opRedrive, "dead letter "+id.String(), "target socket %s no longer exists", c.Name)
+}
+
+// checkReadmission rejects a message whose gate was removed, no longer has its input, or is full. Such a
+// message would fail again or create a call with missing arguments.
+func checkReadmission(ctx *apply.Context, k *socket.Socket, a *messages.Arrival, value []byte) *messages.Error {
+	subject, inputs := "dead letter "+messages.CallIDFrom(a.Id).String(), gate.Inputs(k.Config)
+	switch {
+	case len(inputs) > 0:
+	case a.Input != "" || a.Argument != "":
+		return messages.Errorf(messages.Conflict, opRedrive, subject, "this message contains only one argument, but function %s now needs all its arguments in one message", k.Config.Name).
+			WithHint("send all arguments with `flowcli task run`, or restore the plugs (connections) that supplied them")
+	default:
+		return calls.CheckCapacity(ctx, k, 1, call.Size(gate.Single(a.Argument, value)))
+	}
+	in, ok := gates.InputFor(k, inputs, a.Plug, a.Argument)
+	if !ok {
+		return messages.Errorf(messages.Conflict, opRedrive, subject, "function %s no longer has an input for %s, so this message cannot be delivered", k.Config.Name, inputName(a)).
+			WithHint("its current inputs are: %s", gate.Shown(inputs))
+	}
+	return gates.CheckInput(opRedrive, k, in)
+}
+
+// inputName names the gate input that a message was sent to.
+func inputName(a *messages.Arrival) string {
+	if a.PlugName != "" {
+		return "plug " + a.PlugName
+	}
+	return a.Argument
+}

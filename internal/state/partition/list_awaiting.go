@@ -1,0 +1,75 @@
+package partition
+
+import (
+	"encoding/binary"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
+	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
+	"github.com/elasticcode/flow/messages"
+)
+
+// listAwaiting is ListCalls for the calls that wait for a user: workflows or durable calls that wait
+// for an event, and stalled calls.
+func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip int, now int64) *messages.CallPage {
+	var places []uint64
+	switch {
+	case q.Stalled:
+		places = journal.Stalled(view, socketNumbers(view, q))
+	case q.Durable:
+		places = journal.Awaiting(view, socketNumbers(view, q))
+		if q.Approvals {
+			places = slices.DeleteFunc(places, func(seq uint64) bool { return !journal.NeedsApproval(view, seq) })
+		}
+	default:
+		places = workflow.Awaiting(view)
+	}
+	if q.Sight != nil || q.Tracking != "" || len(q.Tags) > 0 {
+		l := &listing{sight: q.Sight}
+		run, _ := messages.ParseCallID(q.Tracking) // an invalid ID matches nothing
+		places = slices.DeleteFunc(places, func(place uint64) bool {
+			rec := call.At(view, call.Place{Seq: place})
+			return !l.sees(rec) || !rec.HasTags(q.Tags) || q.Tracking != "" && messages.CallIDFrom(rec.Tracking) != run
+		})
+	}
+	page := &messages.CallPage{Total: int64(len(places))}
+	if !q.Ascend {
+		slices.Reverse(places)
+	}
+	if len(cursor) == 8 {
+		last := binary.BigEndian.Uint64(cursor)
+		places = slices.DeleteFunc(places, func(place uint64) bool {
+			return place == last || (place > last) != q.Ascend
+		})
+	}
+	places = places[min(max(skip, 0), len(places)):]
+	rows := int(q.Rows)
+	if rows <= 0 {
+		rows = defaultRows
+	}
+	if rows = min(rows, messages.MaxPageRows); len(places) > rows {
+		places = places[:rows]
+		page.Next = binary.BigEndian.AppendUint64(nil, places[rows-1])
+	}
+	w := newWaits(view, now)
+	for _, place := range places {
+		rec := call.At(view, call.Place{Seq: place})
+		w.explain(rec)
+		page.Calls = append(page.Calls, rec.Call)
+	}
+	return page
+}
+
+// socketNumbers returns the sockets that a list selects, or nil for all.
+func socketNumbers(view kv.View, q *messages.ListCallsRequest) []uint32 {
+	if q.Socket == "" && q.Name == "" {
+		return nil
+	}
+	numbers := []uint32{}
+	for _, k := range newListing(view, q).sockets() {
+		numbers = append(numbers, k.Number)
+	}
+	return numbers
+}

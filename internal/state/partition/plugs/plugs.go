@@ -1,0 +1,104 @@
+// Package plugs says what the plugs of a socket carry when one of its calls has ended.
+package plugs
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Outgoing gives what the plugs of a call carry that has ended just now: the result
+// of one that finished, the error of one that failed or expired, nothing of one
+// that was cancelled. It is posted by the same command as the end, so that each
+// plug fires once.
+func Outgoing(plugs []*messages.PlugTo, rec *call.Record, e Ending) (all []*messages.Arrive) {
+	if len(plugs) == 0 || e.Taken {
+		return nil
+	}
+	if len(e.Routed) == 0 && slices.Contains(rec.Step.GetLoop().GetSockets(), rec.Socket) {
+		return nil // a call of the same socket waits for this loop, and fires them when it ends
+	}
+	kind, value := messages.FiredPlug(rec.State), e.Result
+	if kind == "" {
+		return nil
+	}
+	if kind != messages.ResultPlug {
+		value = errorValue(rec)
+	}
+	for _, p := range plugs {
+		if p.Type != kind && !(kind == messages.ResultPlug && plant.On(plant.ErrorOnSuccess)) {
+			continue
+		}
+		sent := value
+		if kind == messages.ResultPlug && len(e.Routed) > 0 {
+			routed, named := e.Routed.of(p.Name)
+			if !named {
+				continue
+			}
+			sent = routed
+		}
+		all = append(all, message(rec, p, sent))
+		if rec.Attempt > 1 && plant.On(plant.PlugsTwice) {
+			again := message(rec, p, sent)
+			again.Id = messages.DeriveCallID(rec.ID().String(), p.Plug, 1, messages.GroupID(p.Partition)).Bytes()
+			all = append(all, again)
+		}
+	}
+	return all
+}
+
+// message is what one plug of a call sends.
+func message(rec *call.Record, p *messages.PlugTo, value []byte) *messages.Arrive {
+	to := messages.GroupID(p.Partition)
+	return &messages.Arrive{
+		Id: messages.DeriveCallID(rec.ID().String(), p.Plug, 0, to).Bytes(), Socket: p.Target, Name: p.TargetName,
+		Plug: p.Plug, PlugName: p.Name, Argument: p.Argument, Value: value,
+		Parent: rec.Id, Tracking: rec.Tracking, Taskparent: rec.Taskparent, Flowparent: rec.Flowparent,
+		Trace: messages.Follows(rec.Trace),
+		Owner: rec.Owner, Priority: rec.Priority, Hops: rec.Hops + 1,
+	}
+}
+
+// errorValue is what plugs carry of a call that has no result.
+func errorValue(rec *call.Record) []byte {
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(struct {
+		Type      string `json:"type"`
+		Message   string `json:"message"`
+		Traceback string `json:"traceback"`
+		Call      string `json:"call"`
+	}{rec.Error.GetType(), rec.Error.GetMessage(), rec.Error.GetTraceback(), rec.ID().String()})
+	if err != nil {
+		apply.Fail("cannot encode the error of call %s: %v", rec.ID(), err)
+	}
+	return bytes.TrimRight(b.Bytes(), "\n")
+}
+
+// Ending is what a call ends with, beside its state and its error.
+type Ending struct {
+	Result []byte
+	Output []byte // empty: none
+	Routed Routes // what the function sent to plugs itself
+	Taken  bool   // it ended before, as another call, and its plugs have fired
+}
+
+// Items returns what the ITEM plugs of a call carry for its items from an offset on.
+func Items(plugs []*messages.PlugTo, rec *call.Record, offset uint64, items [][]byte) (all []*messages.Arrive) {
+	for i, item := range items {
+		for _, p := range plugs {
+			if p.Type == messages.ItemPlug {
+				m := message(rec, p, item)
+				m.Id = messages.DeriveCallID(rec.ID().String(), p.Plug, 1+offset+uint64(i), messages.GroupID(p.Partition)).Bytes()
+				all = append(all, m)
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,230 @@
+package queues_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/state/outbox"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/state/partition/letters"
+	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
+	"github.com/elasticcode/flow/messages"
+)
+
+// published returns the sockets listed in the result of a publish.
+func published(w *World, name string) string {
+	w.T.Helper()
+	var to []struct{ Socket, Call string }
+	if err := json.Unmarshal(w.Is(name, IsFinished).Result, &to); err != nil {
+		w.T.Fatal(err)
+	}
+	var sockets []string
+	for _, one := range to {
+		sockets = append(sockets, strings.TrimPrefix(one.Socket, "mod."))
+	}
+	return strings.Join(sockets, " ")
+}
+
+func copyAt(w *World, name, socket string) messages.CallID {
+	return messages.DeriveCallID(ID(name).String(), socket, 0, Partition)
+}
+
+func TestPublishReachesMatchingSockets(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("B")
+	for i, c := range []struct{ qtype, key, want string }{
+		{"fanout", "", "A B c"}, {"fanout", "any", "A B c"},
+		{"topic", "a.b", "A B"}, {"topic", "a.x", "A"}, {"topic", "mod.c", "c"},
+		{"direct", "a.b", "B"}, {"direct", "mod.c", "c"},
+	} {
+		w.Queue(c.qtype, "A=a.*", "B=a.b", "c")
+		name := fmt.Sprint("publish ", i)
+		r := w.Do(PublishOf(name, c.key)).Reply.GetEnqueued()
+		if got := published(w, name); got != c.want || r.State != IsFinished || r.Duplicate || string(r.Published) != string(w.Get(name).Result) {
+			t.Errorf("%s, key %q: goes to %q (%v), want %q", c.qtype, c.key, got, r, c.want)
+		}
+	}
+	w.Queue("direct", "B=a.b")
+	w.Do(PublishOf("only one", ""))
+	if got := published(w, "only one"); got != "B" {
+		t.Errorf("a direct queue of one socket sends to %q", got)
+	}
+}
+
+func TestCopiesBelongToTheirPublish(t *testing.T) {
+	w := NewWorld(t)
+	w.Queue("fanout", "A", "b")
+	m := PublishOf("news", "a.b")
+	m.Priority = 7
+	w.Do(m)
+	c := w.GetID(copyAt(w, "news", "A"))
+	if messages.CallIDFrom(c.Parent) != ID("news") || messages.CallIDFrom(c.Tracking) != ID("news") || c.Priority != 7 || c.Owner != "ada" || c.RoutingKey != "a.b" {
+		t.Errorf("the copy is %v", c)
+	}
+	page := partition.ListCalls(w.State, &messages.ListCallsRequest{Tracking: ID("news").String()}, nil, 0, w.Now)
+	if page.Total != 2 || len(page.Calls) != 2 {
+		t.Errorf("the run has %v", page)
+	}
+	sent := 0
+	for far := range outbox.PendingTo(w.State, FarPartition) {
+		f, err := far.Command.Decode()
+		if err != nil || f.(*messages.FanOut).Copies[0].Socket != "b" {
+			t.Errorf("sent %v, %v", f, err)
+		}
+		sent++
+	}
+	if sent != 1 {
+		t.Errorf("%d messages went to the far partition", sent)
+	}
+}
+
+func TestPublishedTwiceIsPublishedOnce(t *testing.T) {
+	w := NewWorld(t)
+	w.Queue("fanout", "A")
+	w.Do(PublishOf("news", ""))
+	w.Socket("B")
+	w.Queue("fanout", "A", "B")
+	if again := w.Do(PublishOf("news", "")).Reply.GetEnqueued(); !again.Duplicate || string(again.Published) != string(w.Get("news").Result) {
+		t.Errorf("again: %v", again)
+	}
+	if got := published(w, "news"); got != "A" {
+		t.Errorf("it went to %s", got)
+	}
+	w.Refuse(messages.Conflict, "other content", PublishOf("news", "other.key"))
+	w.Refuse(messages.Conflict, "other content", &messages.Enqueue{Id: ID("news").Bytes(), Socket: "A", Content: []byte("x")})
+}
+
+func TestPublishThatGoesNowhereIsRefused(t *testing.T) {
+	w := NewWorld(t)
+	w.Refuse(messages.NotFound, "queue not found", PublishOf("p", ""))
+	w.Queue("topic", "A=a.*", "B")
+	w.Refuse(messages.NotFound, `no socket of the queue matches the routing key "b"`, PublishOf("p", "b"))
+	w.Refuse(messages.Invalid, "needs a routing key", PublishOf("p", ""))
+	w.Refuse(messages.Invalid, "word 2", PublishOf("p", "a..b"))
+	w.Queue("direct", "A", "B")
+	w.Refuse(messages.Invalid, "destinations, so the message needs a routing key", PublishOf("p", ""))
+	w.Queue("fanout")
+	w.Refuse(messages.NotFound, "no sockets", PublishOf("p", ""))
+	w.Queue("fanout", "A")
+	w.Refuse(messages.Invalid, "refers to a queue", EnqueueOf("Q", "p"))
+	w.Do(&messages.RemoveSocket{Socket: "A"})
+	w.Refuse(messages.NotFound, "no sockets", PublishOf("p", ""))
+	w.Do(&messages.RemoveQueue{Queue: "Q"})
+	w.Refuse(messages.NotFound, "queue not found", PublishOf("p", ""))
+	old := PublishOf("p", "")
+	old.Id = messages.NewCallID("0193a1b2-c3d4-7001-8f00-0123456789ab", Partition, 0).Bytes()
+	w.Socket("A")
+	w.Queue("fanout", "A")
+	w.Refuse(messages.Invalid, "too old to check", old)
+}
+
+func TestPublishIsBounded(t *testing.T) {
+	w := NewWorld(t)
+	var sockets []string
+	for i := range 65 {
+		sockets = append(sockets, fmt.Sprint("s", i))
+	}
+	w.Queue("fanout", sockets...)
+	large := PublishOf("large", "")
+	large.Arguments = JSONArgs(`"` + strings.Repeat("x", messages.MaxInline-2) + `"`)
+	w.Refuse(messages.Invalid, "publish to 65 sockets", large)
+	large.Arguments = JSONArgs(`"` + strings.Repeat("x", messages.MaxInline) + `"`)
+	w.Refuse(messages.Invalid, "are the most", large)
+}
+
+// One full socket rejects the whole publish.
+func TestPublishGoesToAllOrToNone(t *testing.T) {
+	w := NewWorld(t)
+	bounded := func(c *messages.ConfigureSocket) { c.MaxLength = 2 }
+	w.Socket("B", bounded)
+	w.Queue("fanout", "A", "B", "c")
+	w.Do(PublishOf("one", ""))
+	w.Do(PublishOf("two", ""))
+	w.Refuse(messages.Exhausted, "socket mod.B: its mailbox is full, with 2 of at most 2 calls", PublishOf("three", ""))
+	w.Socket("B")
+	w.Do(PublishOf("three", ""))
+	w.Do(&messages.Throttle{Target: "c", Sources: []string{"Q"}, Full: true})
+	if e := w.Refuse(messages.Exhausted, "socket mod.c: mailbox is full", PublishOf("four", "")); e.RetryAfter == 0 {
+		t.Error("it does not say when to try again")
+	}
+	if n := partition.Count(w.State, "A").Queued; n != 3 {
+		t.Errorf("socket A holds %d calls", n)
+	}
+	w.Do(&messages.Throttle{Target: "c", Sources: []string{"Q"}})
+	w.Do(PublishOf("four", ""))
+}
+
+func TestFullSocketNotifiesItsQueue(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("A", func(c *messages.ConfigureSocket) {
+		c.MaxLength, c.Queue, c.QueuePartition = 2, "far", uint32(FarPartition)
+	})
+	w.Send("A", "one", "two")
+	w.WantStarted(w.Grant("n1/1", "0", 2), "one", "two")
+	var told []bool
+	for m := range outbox.PendingTo(w.State, FarPartition) {
+		c, err := m.Command.Decode()
+		if throttle, ok := c.(*messages.Throttle); err == nil && ok && throttle.Target == "A" && throttle.Sources[0] == "far" {
+			told = append(told, throttle.Full)
+		}
+	}
+	if fmt.Sprint(told) != "[true false]" {
+		t.Errorf("its home was told %v", told)
+	}
+}
+
+func fanOutTo(name string, sockets ...string) *messages.FanOut {
+	f := &messages.FanOut{Publish: PublishOf(name, "k")}
+	for _, s := range sockets {
+		f.Copies = append(f.Copies, &messages.Copy{Id: messages.DeriveCallID(ID(name).String(), s, 0, Partition).Bytes(), Socket: s, Name: "mod." + s})
+	}
+	return f
+}
+
+// Limits, gates and unknown sockets never reject a copy. A copy for a deleted socket becomes a dead
+// letter.
+func TestCopyIsNeverRefused(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("A", func(c *messages.ConfigureSocket) { c.MaxLength = 1 })
+	w.Send("A", "before")
+	w.Socket("D")
+	w.Do(&messages.RemoveSocket{Socket: "D"})
+	w.Do(fanOutTo("news", "A", "D", "N"))
+	w.Do(fanOutTo("news", "A", "D", "N"))
+	if n := partition.Count(w.State, "A").Queued; n != 2 {
+		t.Errorf("socket A holds %d calls", n)
+	}
+	var dead []*messages.Call
+	for _, l := range letters.List(w.State, &messages.DeadQuery{Rows: 10}).Letters {
+		dead = append(dead, l.Call)
+	}
+	if len(dead) != 1 || !strings.Contains(dead[0].Error.Message, "is gone") || dead[0].Size == 0 {
+		t.Fatalf("dead letters: %v", dead)
+	}
+	if got, _ := partition.GetCall(w.State, messages.CallIDFrom(dead[0].Id), true, w.Now); string(got.Arguments.Positional[0]) != `"news"` {
+		t.Errorf("the dead letter is %v", got)
+	}
+	unknown := copyAt(w, "news", "N")
+	if c := w.GetID(unknown); c.State != IsQueued || !strings.Contains(c.Waiting, "has not received the socket's configuration") {
+		t.Errorf("a copy for a socket that is not known yet is %v", c)
+	}
+	w.Grant("n1/1", "0", 5)
+	w.Socket("N")
+	if c := w.GetID(unknown); c.State != IsRunning {
+		t.Errorf("known, it is %v", c)
+	}
+}
+
+func TestPublishedCallExpires(t *testing.T) {
+	w := NewWorld(t)
+	w.Socket("A", func(c *messages.ConfigureSocket) { c.MessageTtl = 100 })
+	w.Queue("fanout", "A")
+	w.Do(PublishOf("news", ""))
+	w.Later(100_000)
+	w.Ticks()
+	if c := w.GetID(copyAt(w, "news", "A")); c.State != IsExpired {
+		t.Errorf("it is %s", c.State)
+	}
+}

@@ -1,0 +1,111 @@
+// Package requests sends the calls and workflows that actors and durable functions submit.
+package requests
+
+import (
+	"cmp"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/internal/state/partition/workflows"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Commands are the commands of this package.
+var Commands = []apply.Command{apply.On(SendCall)}
+
+// Check describes why a resolved request for a call or workflow is malformed, or returns "".
+func Check(r *messages.Request) string { return calls.CheckRequest(r) }
+
+// Partition returns the partition in which a request creates its call.
+func Partition(ctx *apply.Context, r *messages.Request) messages.GroupID {
+	return calls.RequestPartition(ctx, r)
+}
+
+// Send creates the call or workflow of a request that passed Check, later in the same command. step
+// is nil for the request of a plain method. The mailbox's limits do not apply.
+func Send(ctx *apply.Context, parent *call.Record, r *messages.Request, id messages.CallID, step *messages.Step) {
+	m := &messages.SendCall{Name: cmp.Or(r.Name, r.Target), Step: step, Call: &messages.Enqueue{
+		Id: id.Bytes(), Socket: r.Socket, Arguments: r.Arguments, Delay: r.Delay, NotBefore: r.NotBefore,
+		Owner: calls.AccountOf(ctx, ctx.MustSocket(parent.Socket)), Priority: cmp.Or(r.Priority, parent.Priority),
+		Tracking: parent.Tracking, Parent: parent.Id, Trace: messages.Follows(parent.Trace),
+	}}
+	if ctx.Partition.Level >= messages.LevelChildren { // an older server forwards these fields of a newer worker node
+		m.Call.Tags, m.Call.Policy = r.Tags, r.Policy
+	}
+	if step != nil {
+		m.Call.Flowparent = parent.Id
+	}
+	if step != nil && r.Awaited {
+		m.Call.Tags = ctx.ChildTags(parent.Call, m.Call.Tags)
+	}
+	ctx.Later(func() {
+		switch {
+		case r.Kind == messages.RequestKind_REQUEST_WORKFLOW:
+			startWorkflow(ctx, m, r.Workflow)
+		case id.Partition() == ctx.Group:
+			deliver(ctx, m)
+		default:
+			values.Mail(ctx, id.Partition(), m)
+		}
+	})
+}
+
+func startWorkflow(ctx *apply.Context, m *messages.SendCall, encoded []byte) {
+	if calls.Known(ctx, messages.CallIDFrom(m.Call.Id)) {
+		return
+	}
+	start := new(messages.StartWorkflow)
+	if err := proto.Unmarshal(encoded, start); err != nil {
+		apply.Fail("cannot decode a workflow that was checked: %v", err)
+	}
+	m.Call.Socket, m.Call.Arguments = messages.WorkflowSocket, nil
+	if refusal := workflows.StartChild(ctx, m.Call, start, m.Step); refusal != nil {
+		fail(ctx, m, messages.FailureInvalid, refusal.Reason)
+	}
+}
+
+// SendCall accepts a call from another partition.
+func SendCall(ctx *apply.Context, m *messages.SendCall) (*messages.Reply, *messages.Error) {
+	id, refusal := calls.ReadID(ctx, m.GetCall().GetId(), 1)
+	if refusal == nil {
+		refusal = values.CheckPresent(ctx, "send call", id.String, values.ReferencesIn(m))
+	}
+	if refusal != nil {
+		return nil, refusal
+	}
+	deliver(ctx, m)
+	return &messages.Reply{}, nil
+}
+
+func deliver(ctx *apply.Context, m *messages.SendCall) {
+	id := messages.CallIDFrom(m.Call.Id)
+	if calls.Known(ctx, id) {
+		return
+	}
+	k, ok := ctx.Socket(m.Call.Socket)
+	if !ok || k.Stage != socket.Open {
+		fail(ctx, m, messages.FailureNoSocket, "socket "+m.Name+" was deleted")
+		return
+	}
+	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
+	rec.Step, rec.Hops = m.Step, m.Step.GetHops()
+	calls.Wait(ctx, k, rec)
+}
+
+// fail reports a call that cannot be created to its durable parent, or makes it a dead letter.
+func fail(ctx *apply.Context, m *messages.SendCall, kind, reason string) {
+	c := m.Call
+	if m.Step == nil {
+		gates.NewDeadLetter(ctx, &messages.Arrival{Id: c.Id, Socket: c.Socket, Name: m.Name, Arguments: cmp.Or(c.Arguments, &messages.Arguments{}),
+			Owner: c.Owner, Priority: c.Priority, Tracking: c.Tracking, Parent: c.Parent, Trace: c.Trace}, reason)
+		return
+	}
+	ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Home: messages.CallIDFrom(c.Flowparent).Partition(), Ended: &messages.EndedStep{
+		Step: m.Step, Call: c.Id, Parent: c.Flowparent, State: messages.CallState_FAILED, Error: &messages.Failure{Type: kind, Message: reason}}})
+}

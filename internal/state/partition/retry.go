@@ -1,0 +1,38 @@
+package partition
+
+import (
+	"strings"
+
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/journal"
+	"github.com/elasticcode/flow/internal/state/partition/workflows"
+	"github.com/elasticcode/flow/messages"
+)
+
+// retryNow ends the retry delay of a call. For a durable call, it does so for the steps among its oldest
+// open children, because the list of a socket's calls does not include steps.
+func retryNow(ctx *apply.Context, m *messages.RetryNow) (*messages.Reply, *messages.Error) {
+	id := messages.CallIDFrom(m.Call)
+	place, ok := call.Find(ctx.Tx, id)
+	if !ok {
+		return nil, retention.Missing(ctx.Tx, "retry", id)
+	}
+	note := strings.TrimSpace("the retry delay was skipped " + workflows.By(m.By))
+	retried := calls.RetryNow(ctx, call.At(ctx.Tx, place), note)
+	if h, ok := journal.Load(ctx.Tx, place.Seq); ok {
+		for _, child := range h.Children(ctx.Tx, 0, apply.MaxWork) {
+			if at, ok := call.Find(ctx.Tx, child.ID); ok {
+				if step := call.At(ctx.Tx, at); step.Kind.IsStep() && calls.RetryNow(ctx, step, note) {
+					retried = true
+				}
+			}
+		}
+	}
+	if !retried {
+		return ctx.Unchanged(&messages.Reply{}), nil
+	}
+	return calls.CallReply(&messages.Call{Id: m.Call}), nil
+}

@@ -1,0 +1,181 @@
+package schedules_test
+
+import (
+	"testing"
+
+	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
+	"github.com/elasticcode/flow/messages"
+)
+
+// scheduled returns a world whose socket S has a schedule.
+func scheduled(t *testing.T, change ...func(*messages.ConfigureSocket)) *World {
+	w := NewWorld(t)
+	w.Socket("S", append([]func(*messages.ConfigureSocket){everySecond}, change...)...)
+	return w
+}
+
+func everySecond(c *messages.ConfigureSocket) {
+	c.Schedule = &messages.Schedule{Interval: Second, On: true, Owner: "ada"}
+}
+
+func scheduleOf(w *World) *messages.ScheduleState {
+	w.T.Helper()
+	all := schedules.List(w.State)
+	if len(all) != 1 {
+		w.T.Fatalf("schedules are %v, want one", all)
+	}
+	return all[0]
+}
+
+func tickAt(w *World, nominal int64) *messages.FireSchedule {
+	return &messages.FireSchedule{Socket: "S", Since: scheduleOf(w).Since, Nominal: nominal, Arguments: JSONArgs(`"tick"`)}
+}
+
+func TestTickMakesOneCallWithItsNominalTime(t *testing.T) {
+	w := scheduled(t)
+	w.Later(Second + 300_000)
+	fire := tickAt(w, AMomentAgo+Second)
+	r := w.Do(fire)
+	c := w.GetID(messages.CallIDFrom(r.Reply.GetEnqueued().GetId()))
+	if c.Tick != AMomentAgo+Second || c.Owner != "ada" || string(c.Tracking) != string(c.Id) || c.Events[0].Note == "" {
+		t.Errorf("the tick made %v", c)
+	}
+	w.Refuse(messages.Conflict, "already advanced", fire)
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+1))
+	w.Refuse(messages.Invalid, "not due yet", tickAt(w, AMomentAgo+2*Second))
+	if s := scheduleOf(w); s.Calls != 1 || s.Last != AMomentAgo+Second {
+		t.Errorf("the schedule stands at %v", s)
+	}
+}
+
+func TestChangedScheduleRefusesTicksOfTheOldOne(t *testing.T) {
+	w := scheduled(t)
+	w.Later(3 * Second)
+	old := tickAt(w, AMomentAgo+Second)
+	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.Interval = 2 * Second })
+	w.Refuse(messages.Conflict, "has changed", old)
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+3*Second)) // earlier ticks do not count as missed
+	w.Later(2 * Second)
+	w.Do(tickAt(w, AMomentAgo+5*Second))
+	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.Interval = 2 * Second; c.Wait = true })
+	if s := scheduleOf(w); s.Since != AMomentAgo+3*Second {
+		t.Errorf("a change of something else began the schedule anew: %v", s)
+	}
+}
+
+func TestPausedScheduleMakesNoTicks(t *testing.T) {
+	w := scheduled(t)
+	w.Socket("S", everySecond, func(c *messages.ConfigureSocket) { c.Schedule.On = false })
+	w.Later(5 * Second)
+	w.Refuse(messages.Conflict, "is paused or disabled", tickAt(w, AMomentAgo+Second))
+	w.Socket("S", everySecond)
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+4*Second))
+	w.Later(Second)
+	w.Do(tickAt(w, AMomentAgo+6*Second))
+}
+
+func TestTickIsSkippedWhileTheCallBeforeRuns(t *testing.T) {
+	w := scheduled(t, func(c *messages.ConfigureSocket) { c.Schedule.Overlap = "skip" })
+	w.Later(3 * Second)
+	w.Do(tickAt(w, AMomentAgo+Second))
+	if r := w.Do(tickAt(w, AMomentAgo+2*Second)); r.Reply.GetEnqueued() != nil {
+		t.Fatalf("the call before has not ended, and the tick made %v", r.Reply)
+	}
+	if s := scheduleOf(w); s.Skipped != 1 || s.Reason == "" || s.Last != AMomentAgo+2*Second {
+		t.Errorf("the schedule stands at %v", s)
+	}
+	w.Ok(w.Grant("n/1", "0", 1)[0])
+	w.Do(tickAt(w, AMomentAgo+3*Second))
+	if s := scheduleOf(w); s.Calls != 2 || s.Reason != "" {
+		t.Errorf("the schedule stands at %v", s)
+	}
+}
+
+func TestTicksDoNotPileUpWithoutBound(t *testing.T) {
+	w := scheduled(t, func(c *messages.ConfigureSocket) { c.MaxLength = 2 })
+	w.Later(9 * Second)
+	for i := range int64(5) {
+		w.Do(tickAt(w, AMomentAgo+(i+1)*Second))
+	}
+	if s := scheduleOf(w); s.Calls != 2 || s.Skipped != 3 {
+		t.Errorf("the schedule stands at %v", s)
+	}
+}
+
+func TestScheduleSurvivesSocketChanges(t *testing.T) {
+	w := scheduled(t)
+	w.Later(2 * Second)
+	w.Do(tickAt(w, AMomentAgo+Second))
+	tick := tickAt(w, AMomentAgo+2*Second)
+	w.Do(&messages.RemoveSocket{Socket: "S", Force: true})
+	w.Refuse(messages.NotFound, "does not exist", tick)
+	if all := schedules.List(w.State); len(all) != 0 {
+		t.Errorf("the socket is gone, and has the schedule %v", all)
+	}
+	w.Socket("S", everySecond)
+	w.Refuse(messages.Conflict, "changed", tick)
+	if s := scheduleOf(w); s.Last != AMomentAgo+Second || s.Since != AMomentAgo+2*Second {
+		t.Errorf("the schedule stands at %v", s)
+	}
+}
+
+// A tick with arguments that the function does not accept creates no call and no dead letter. Ticks
+// resume when the function accepts the arguments again.
+func TestTickWithInvalidArgumentsIsSkipped(t *testing.T) {
+	w := scheduled(t)
+	w.Later(3 * Second)
+	wrong := tickAt(w, AMomentAgo+Second)
+	wrong.Misfit = "wrong arguments for f(a, b): b is missing"
+	w.Do(wrong)
+	if s := scheduleOf(w); s.Calls != 0 || s.Skipped != 1 || s.Last != AMomentAgo+Second || s.Reason != wrong.Misfit {
+		t.Errorf("the schedule stands at %v", s)
+	}
+	w.Refuse(messages.Conflict, "already advanced", wrong)
+	w.Do(tickAt(w, AMomentAgo+2*Second))
+	if s := scheduleOf(w); s.Calls != 1 || s.Skipped != 1 || s.Reason != "" {
+		t.Errorf("the schedule stands at %v", s)
+	}
+}
+
+// A clock that was a day ahead fired two ticks. After it is corrected, the skipped ticks fire on
+// time and those two do not fire again.
+func TestTicksSkippedByAClockJumpFireOnce(t *testing.T) {
+	w := scheduled(t)
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelRewound})
+	const day = 24 * 3600 * Second
+	w.Later(day + 10*Second)
+	w.Do(tickAt(w, AMomentAgo+Second))
+	ahead := tickAt(w, AMomentAgo+day)
+	ahead.Missed = 24*3600 - 2
+	w.Do(ahead)
+	w.Do(tickAt(w, AMomentAgo+day+Second))
+	w.Do(tickAt(w, AMomentAgo+2*Second))
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+2*Second))
+	late := tickAt(w, AMomentAgo+5*Second)
+	late.Missed = 2
+	w.Do(late)
+	if s := scheduleOf(w); s.Calls != 5 || s.Skipped != 24*3600-2-2 || s.Last != AMomentAgo+day+Second {
+		t.Errorf("the schedule stands at %v", s)
+	}
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+day))
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+day+Second))
+	w.Do(tickAt(w, AMomentAgo+day+2*Second))
+}
+
+// A schedule that was set while the log's time was a day ahead starts by the leader's clock.
+func TestScheduleBeginsByTheRightClock(t *testing.T) {
+	w := NewWorld(t)
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelRewound})
+	const day = 24 * 3600 * Second
+	w.Later(day)
+	w.Socket("S", everySecond)
+	w.Refuse(messages.Conflict, "already advanced", tickAt(w, AMomentAgo+2*Second))
+	begin := tickAt(w, 0)
+	begin.Begins = AMomentAgo + Second
+	w.Do(begin)
+	w.Do(tickAt(w, AMomentAgo+2*Second))
+	if s := scheduleOf(w); s.Since != AMomentAgo+Second || s.Calls != 1 {
+		t.Errorf("the schedule stands at %v", s)
+	}
+}

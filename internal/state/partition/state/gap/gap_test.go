@@ -1,0 +1,32 @@
+package gap
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+)
+
+func TestMergingNeverMakesDataDueEarlier(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	var exact, merged List
+	now := int64(0)
+	for range 5 * Max {
+		length := 1 + rng.Int64N(1<<rng.IntN(30))
+		now += length + rng.Int64N(1000)
+		exact, merged = append(exact, Gap{now, length}), merged.Add(Gap{now, length})
+		if len(merged) > Max || merged.After(0) != exact.After(0) || merged.After(now) != 0 {
+			t.Fatalf("%d gaps were merged into %v", len(exact), merged)
+		}
+		for _, g := range exact {
+			if merged.Due(g.End, 1) < exact.Due(g.End, 1) || merged.Due(g.End-1, 1) < exact.Due(g.End-1, 1) {
+				t.Fatalf("data from around %d is due early", g.End)
+			}
+		}
+	}
+	tx := kv.NewOverlay(kv.NewMap())
+	if merged.Save(tx); !slices.Equal(Load(tx), merged) {
+		t.Errorf("stored %v, loaded %v", merged, Load(tx))
+	}
+}

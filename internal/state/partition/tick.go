@@ -1,0 +1,141 @@
+package partition
+
+import (
+	"cmp"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/durable"
+	"github.com/elasticcode/flow/internal/state/partition/gates"
+	"github.com/elasticcode/flow/internal/state/partition/retention"
+	"github.com/elasticcode/flow/internal/state/partition/schedules"
+	"github.com/elasticcode/flow/internal/state/partition/sinks"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/timer"
+	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/internal/state/partition/workflows"
+	"github.com/elasticcode/flow/messages"
+)
+
+// tick fires the timers that are due, up to a bound. What is left is due still:
+// NextTimer says so.
+func tick(ctx *apply.Context, t *messages.Tick) *messages.Reply {
+	reply := &messages.Reply{}
+	if min(ctx.Partition.Wake, ctx.Partition.WakeDeferred) > ctx.Now {
+		return ctx.Unchanged(reply)
+	}
+	ctx.Wall = cmp.Or(t.Wall, ctx.Now)
+	fireDue(ctx, timer.Main)
+	fireDue(ctx, timer.Deferred)
+	ctx.Ends = ctx.Ends[:0] // a Tick has a budget of its own
+	retention.SweepDue(ctx, retention.MaxSweep)
+	return reply
+}
+
+// fireDue fires the timers of a range that are due, up to apply.MaxWork.
+func fireDue(ctx *apply.Context, r timer.Range) {
+	wake := ctx.Partition.WakeOf(r)
+	if *wake > ctx.Now {
+		return
+	}
+	due, next := r.Due(ctx.Tx, *wake, ctx.Now, apply.MaxWork)
+	*wake = timer.Never // timers that are set while others fire lower it again
+	done := 0
+	for i := 0; i < len(due); i++ {
+		if done >= apply.MaxWork {
+			next = due[i].At
+			break
+		}
+		if !timer.IsSet(ctx.Tx, due[i]) {
+			continue // one that fired before it has ended what it was for
+		}
+		timer.Drop(ctx.Tx, due[i])
+		done += fire(ctx, due[i], apply.MaxWork-done)
+	}
+	*wake = min(*wake, next)
+}
+
+// fire does what a timer says, on up to budget calls, and gives on how many.
+func fire(ctx *apply.Context, t timer.Timer, budget int) int {
+	switch t.Kind {
+	case timer.Retry:
+		calls.Retry(ctx, t.Number())
+	case timer.Expire:
+		if plant.On(plant.ExpiredStarts) {
+			return 1
+		}
+		calls.Expire(ctx, call.Place{Seq: t.Number()})
+	case timer.ExpireBlock:
+		return calls.ExpireBlock(ctx, t.Number(), budget)
+	case timer.Drain:
+		return calls.Drain(ctx, ctx.SocketByNumber(uint32(t.Number())), t.From(), budget)
+	case timer.Dispatch:
+		ctx.MarkReady(ctx.Processor(t.Target))
+	case timer.Withdrawn:
+		calls.InterruptWithdrawn(ctx, t)
+	case timer.Pace:
+		calls.WakeSocket(ctx, ctx.SocketByNumber(uint32(t.Number())))
+	case timer.AllPace:
+		calls.WakeProcessor(ctx, ctx.Processor(t.Target))
+	case timer.Leave:
+		gates.Expire(ctx, t.Number())
+	case timer.Workflow:
+		workflows.Continue(ctx, t.Number())
+	case timer.Alarm:
+		workflows.Ring(ctx, t.Number(), t.Part())
+	case timer.Tend:
+		return gates.Reconcile(ctx, ctx.SocketByNumber(uint32(t.Number())), budget)
+	case timer.Retime:
+		return gates.ChangeTimeout(ctx, ctx.SocketByNumber(uint32(t.Number())), t.Arrival(), budget)
+	case timer.DropValue:
+		return values.Drop(ctx, t)
+	case timer.DropBlob:
+		values.DropBlob(ctx, t)
+	case timer.DropChunkBlobs:
+		return values.DropChunkBlobs(ctx, t)
+	case timer.DropUpload:
+		return values.DropUpload(ctx, t)
+	case timer.Sweep:
+		ctx.SocketByNumber(uint32(t.Number())) // it is loaded: SweepDue sees that its time has come
+	case timer.Forget:
+		return retention.Forget(ctx, budget)
+	case timer.CutLine:
+		sinks.Cut(ctx, uint32(t.Number()))
+	case timer.Clear:
+		return retention.ClearArrivals(ctx, budget)
+	case timer.CompactMetrics:
+		return ctx.CompactMetrics(t)
+	case timer.CallDue:
+		calls.Due(ctx, t.Number())
+	case timer.Key:
+		calls.KeyDue(ctx, t)
+	case timer.Rekey:
+		return calls.Rekey(ctx, t, budget)
+	case timer.Followers:
+		return calls.EndFollowers(ctx, t, budget)
+	case timer.ForceSteps:
+		return max(1, calls.ForceSteps(ctx, t.Number(), t.From()))
+	case timer.ActorExpiry:
+		calls.ExpireActor(ctx, t)
+	case timer.PurgeClass:
+		return calls.PurgeClass(ctx, t, budget)
+	case timer.PurgeMaps:
+		return calls.PurgeMaps(ctx, t, budget)
+	case timer.DropActorStream:
+		return calls.DropActorStream(ctx, t.Number())
+	case timer.ForgetDeletion:
+		calls.ForgetDeletion(ctx, t)
+	case timer.DropSchedules:
+		return schedules.DropNamed(ctx, uint32(t.Number()), string(t.Value), budget)
+	case timer.DropItems:
+		return retention.DropItems(ctx, t.Number(), budget)
+	case timer.ResumeStalled:
+		return durable.ResumeStalled(ctx, t, budget)
+	case timer.Deadline, timer.StopChildren, timer.CancelCut, timer.SweepJournal, timer.FailAsks, timer.Broadcast:
+		return durable.Fire(ctx, t)
+	default:
+		apply.Fail("unknown timer kind %d", t.Kind)
+	}
+	return 1
+}
