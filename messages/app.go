@@ -11,9 +11,6 @@ const (
 	AppGo     = "go"
 )
 
-// LevelGoApps is the first level with apps of the kind AppGo.
-const LevelGoApps = 11
-
 // Limits of apps and variables.
 const (
 	MaxAppTasks   = MaxBindings // tasks in a manifest, and separately its sockets, which share a queue

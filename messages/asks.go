@@ -2,10 +2,6 @@ package messages
 
 import "strings"
 
-// LevelAsks is the first level with questions, asks, answers that commit with a transaction, and
-// answers to followers and to sockets.
-const LevelAsks = 10
-
 // Limits of questions and answers.
 const (
 	MaxQuestion      = 256 << 10 // bytes of a durable function's question

@@ -10,13 +10,6 @@ import (
 	"time"
 )
 
-// LevelCanaryEvidence is the first level at which a canary counts unfinished calls, and the attempts of
-// a withdrawn commit give way to other calls.
-const LevelCanaryEvidence = 11
-
-// LevelSameCode is the first level at which a single call can be rerun on its original commit.
-const LevelSameCode = 11
-
 // The states of a CanaryRun.
 const (
 	CanaryWaiting  = "waiting"

@@ -52,10 +52,6 @@ const ActorIDArgument = "actor_id"
 // LevelReplay2. TurnStart.Version has the version of a round.
 const ReplayVersion = 1
 
-// LevelReplay3 is the first level at which new rounds of durable functions use replay version 3, and
-// at which the answers to a durable call record their order.
-const LevelReplay3 = 11
-
 // Durable reports whether calls of this kind have a journal.
 func (k FunctionKind) Durable() bool {
 	return k == FunctionKind_FUNCTION_DURABLE || k == FunctionKind_FUNCTION_DURABLE_METHOD

@@ -59,9 +59,6 @@ type DebugSession struct {
 	Dir    string // the working files; empty in the environment of an earlier save
 }
 
-// LevelProjectNames is the feature level from which a project's table can have the key name.
-const LevelProjectNames = 12
-
 // Sharing lets workers have a process together, for calls that mostly wait.
 type Sharing struct {
 	Code     string // names the code and its processor: workers with the same may share

@@ -8,9 +8,6 @@ import (
 	"time"
 )
 
-// LevelExternal is the first level with external nodes, which bring the code of one processor.
-const LevelExternal = 12
-
 const (
 	// MaxExternalVersions is the number of versions that a processor remembers.
 	MaxExternalVersions = 50

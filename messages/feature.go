@@ -54,328 +54,324 @@ package messages
 //	9  and later: see the constants with each value
 const FeatureLevel = 12
 
-// LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
-const LevelAccess = 2
-
-// LevelRuns is the level from which on the model tells partitions which inputs of
-// a gate are joined by run.
-const LevelRuns = 2
-
-// LevelPause is the level from which on a network can be paused, and keeps when it was
-// backed up last.
-const LevelPause = 2
-
-// LevelWorkflows is the level from which on there are workflows, and processors without code can have
-// some.
-const LevelWorkflows = 2
-
-// LevelLent is the level from which on nodes lend the CPUs of idle slots: the model
-// places slots for all processors, and partitions count how many hold calls.
-const LevelLent = 2
-
-// LevelBuild is the first level at which a processor can have a build command.
-const LevelBuild = 9
-
-// LevelForcedMin is the level from which on a processor may keep all CPUs of a node.
-const LevelForcedMin = 7
-
-// LevelRetryAfter is the level from which on a failed attempt says when the next is due.
-const LevelRetryAfter = 2
-
-// LevelCompose is the level from which on several changes of the model can be one entry.
-const LevelCompose = 2
-
-// LevelBlake3 is the level from which on large values are named by their BLAKE3.
-const LevelBlake3 = 3
-
-// LevelRewound is the level from which on a schedule takes ticks that a clock had leapt over.
-const LevelRewound = 3
-
-// LevelBounds is the level from which on workflows send nothing that is larger than a command may be.
-const LevelBounds = 3
-
-// LevelLeaving is the level from which on a processor's end cancels what its deleted sockets still hold.
-const LevelLeaving = 3
-
-// LevelPins is the level from which on workflows go on with the code that served when they were sent,
-// and partitions keep what that was made of.
-const LevelPins = 3
-
-// LevelSecrets is the level from which on there are secrets, and what is encrypted with their key.
-const LevelSecrets = 3
-
-// LevelSinks is the level from which on there are sinks, and partitions keep how far these have got.
-const LevelSinks = 3
-
-// LevelTraces is the level from which on calls keep the trace that they were sent in.
-const LevelTraces = 3
-
-// LevelTraceState is the first level at which a call's trace can have a tracestate.
-const LevelTraceState = 9
-
-// LevelLabels is the level from which on the model knows the labels of nodes, and processors need some.
-const LevelLabels = 4
-
-// LevelAudit is the level from which on the model keeps who changed what.
-const LevelAudit = 3
-
-// LevelContainers is the level from which on functions run in containers.
-const LevelContainers = 4
-
-// LevelVersions is the level from which on the model keeps which commit a change of a processor has
-// asked for.
-const LevelVersions = 4
-
-// LevelApart is the level from which on the model knows which functions are to be kept apart from the node, and
-// what its nodes do about it.
-const LevelApart = 4
-
-// LevelSameSecret is the level from which on only another value of a secret replaces workers.
-const LevelSameSecret = 4
-
-// LevelParents is the level from which on calls that were sent in a batch keep the call whose function sent them.
-const LevelParents = 5
-
-// LevelTouched is the level from which on a change of plugs tells partitions only of sockets that it touches.
-const LevelTouched = 5
-
-// LevelWorkflowSinks is the level from which on sinks get workflows.
-const LevelWorkflowSinks = 5
-
-// LevelLastAdmin is the level from which on a closed network keeps the last of those who may do everything.
-const LevelLastAdmin = 5
-
-// LevelMembers is the level from which on a workflow hears which member of a list was cancelled, also of one that is a
-// workflow itself.
-const LevelMembers = 5
-
-// LevelTypes is the level from which on arguments keep the types that their functions declare.
-const LevelTypes = 6
-
-// LevelSchedulers is the level from which on people add schedulers, and slots are placed by scheduler, memory and preferred node.
-const LevelSchedulers = 6
-
-// LevelAccounts is the level from which on processors have privileges and secret files, the network has a list of
-// repositories, and the end of a token moves on while it is used.
-const LevelAccounts = 6
-
-// LevelStepOrigins is the level from which on a step names the call whose result came in, and a failure keeps the
-// arguments of its exception, says where its step ran, and words the failed members of a list as "member 7 (…)".
-const LevelStepOrigins = 6
-
-// LevelLargeTrees is the level from which on the parts of a workflow may come as a large value.
-const LevelLargeTrees = 6
-
-// LevelViews is the level from which on the model keeps where sockets are drawn, and earlier texts of functions.
-const LevelViews = 6
-
-// LevelPaths is the level from which on the model keeps since when each processor has its path over HTTP.
-const LevelPaths = 7
-
-// LevelClosing is the level from which on partitions are told of no credentials in clear, and the model notes that its
-// log is from a release that wrote some.
-const LevelClosing = 7
-
-// LevelLoops is the level from which on the rounds of a loop take each other's place, and an answer that leads
-// straight back to the same call is refused.
-const LevelLoops = 7
-
-// LevelLongLists is the level from which on workflows join and split large lists in pieces.
-const LevelLongLists = 7
-
-// LevelUnanswered is the level from which on the failure of an event that nobody answered in time names it.
-const LevelUnanswered = 8
-
-// LevelInnerReruns is the level from which on a workflow that a step of a rerun answers with takes over what had
-// finished of the same answer.
-const LevelInnerReruns = 8
-
-// LevelUnbegun is the level from which on a rerun from a part behind the failure runs the steps in between.
-const LevelUnbegun = 8
-
-// LevelOnce is the level from which on a workflow keeps what runs it again, and its rest is done once.
-const LevelOnce = 8
-
-// LevelNested is the level from which on a saved workflow keeps its place when its last step answers with another, and
-// the failure of such a workflow has the path of its step.
-const LevelNested = 8
-
-// LevelEarlier is the level from which on what a rerun did not get to is taken over from the workflows before it.
-const LevelEarlier = 8
-
-// LevelErrorDetails is the level from which a failure stores the attributes, cause and group members of its exception.
-const LevelErrorDetails = 9
-
-// LevelTallies is the first level at which workflows count the members of their maps by outcome.
-const LevelTallies = 9
-
-// LevelWorkflowRetention is the first level at which the network's retention applies to workflows.
-const LevelWorkflowRetention = 9
-
-// LevelKeyScopes is the first level at which an idempotency key can be used once in each KeyScope.
-const LevelKeyScopes = 9
-
-// LevelResolve is the first level at which all nodes answer a ResolveQuery.
-const LevelResolve = 9
-
-// LevelExemptRuns is the level from which a full gate input does not apply backpressure to the runs
-// that already wait at the gate.
-const LevelExemptRuns = 9
-
-// LevelReleasedValues is the level from which a large value that has lost its last reference is
-// deleted within seconds, and does not count toward the limit on unfinished uploads.
-const LevelReleasedValues = 9
-
-// LevelUserDeletion is the level from which deleting a user stops or transfers the user's plugs,
-// schedules and sinks.
-const LevelUserDeletion = 9
-
-// LevelTokenParents is the level from which a token records the restricted token that created it.
-const LevelTokenParents = 9
-
-// LevelDurable is the first level with delayed calls, keyed mailboxes, actors, durable functions,
-// generators and early answers.
-const LevelDurable = 9
-
-// LevelPlainText is the first level at which state machines store the plain wording of their messages.
-const LevelPlainText = 9
-
-// LevelApps is the first level with apps, a processor's own variables, and MaxAppSecrets secrets.
-const LevelApps = 9
-
-// LevelTags is the first level at which calls have tags.
-const LevelTags = 9
-
-// LevelWebhooks is the first level with webhooks, and with sinks that select by state, post to a URL
-// or call a socket.
-const LevelWebhooks = 9
-
-// LevelProgress is the first level at which a call stores its last progress report.
-const LevelProgress = 9
-
-// LevelLogMarks is the first level at which workers write log marks. Older nodes would show them as text.
-const LevelLogMarks = 9
-
-// LevelMetrics is the first level at which partitions store the metrics of their calls.
-const LevelMetrics = 9
-
-// LevelRoles is the first level with worker nodes and join tokens, and at which nodes have roles.
-const LevelRoles = 9
-
-// LevelFleet is the first level at which the model indexes nodes and deployments, limits standby
-// nodes, and batches the placement of slots in large networks.
-const LevelFleet = 9
-
-// LevelExpiry is the first level at which a node's silence expires slots instead of its session,
-// keep-alives are acknowledged, and processors can set lost_after.
-const LevelExpiry = 9
-
-// LevelResources is the first level at which nodes offer named resources, and processors request them.
-const LevelResources = 9
-
-// LevelClockGaps is the first level at which partitions record gaps in the log's time, during which
-// data does not age.
-const LevelClockGaps = 9
-
-// LevelWallClock is the first level at which the meta group records clock gaps, and at which start
-// dates and the expiry of tokens follow the wall clock while the log's time is ahead of it.
-const LevelWallClock = 12
-
-// LevelZones is the first level at which nodes have zones, replicas and leaders are spread over the
-// servers, and partitions can be added.
-const LevelZones = 9
-
-// LevelExpressions is the first level with expressions and switches in workflows, and with built-in
-// functions.
-const LevelExpressions = 9
-
-// LevelDemand is the first level with automatic concurrency and quotas, and at which partitions report
-// their backlogs.
-const LevelDemand = 9
-
-// LevelStoredRepositories is the first level at which the model stores git repositories.
-const LevelStoredRepositories = 9
-
-// LevelOIDC is the first level at which users log in with OpenID Connect.
-const LevelOIDC = 9
-
-// LevelInputSchemas is the first level at which tasks have an input schema.
-const LevelInputSchemas = 9
-
-// LevelBlobs is the first level with stored blobs, artifacts and retention by bytes.
-const LevelBlobs = 9
-
-// LevelPolicies is the first level at which a call has its own policy, a batch has keyword arguments,
-// and retries count toward a key's rate limit.
-const LevelPolicies = 10
-
-// LevelChildren is the first level at which a child has a policy and tags, a parent waits for the
-// attempts of a cancelled child workflow, and deadlocks are detected when a wait begins.
-const LevelChildren = 10
-
-// LevelStateBlobs is the first level at which actors' state, checkpoints and items contain stored blobs.
-const LevelStateBlobs = 10
-
-// LevelManifests is the first level at which apps have actors and durable functions, a manifest that
-// removes functions is reviewed, and a single module can have a manifest.
-const LevelManifests = 10
-
-// LevelRecordings is the first level at which a failed method retains the state that it saw, and
-// partitions return recordings.
-const LevelRecordings = 10
-
-// LevelLanes is the first level at which one command stores an ordered list of separate calls.
-const LevelLanes = 10
-
-// LevelCountedPins is the first level at which partitions count the commits that open workflows use.
-const LevelCountedPins = 10
-
-// LevelColocation is the first level at which the processors of a repository share a partition, and
-// each partition has its own evaluator.
-const LevelColocation = 10
-
-// LevelPointReads is the first level at which a workflow's state records that it has no deferred work.
-const LevelPointReads = 10
-
-// LevelReplay2 is the first level at which new rounds of durable functions use replay version 2.
-const LevelReplay2 = 10
-
-// LevelSwitchBranches is the first level at which a workflow stores the branch that a switch chose,
-// and that a map had no members.
-const LevelSwitchBranches = 10
-
-// LevelWorkflowBytes is the first level at which the network has a byte limit, which also applies to workflows.
-const LevelWorkflowBytes = 10
-
-// LevelProjects is the first level at which a project can have a [tool.elasticcode] table, tasks have an
-// edition, and apps have code overrides.
-const LevelProjects = 10
-
-// LevelLeasedReads is the first level at which a worker node must name a call that it is running to
-// read or refer to a blob or a large value.
-const LevelLeasedReads = 10
-
-// LevelRestrictedPools is the first level with restricted schedulers, and with limits on the nodes and
-// uploads of a join token.
-const LevelRestrictedPools = 10
-
-// LevelTunnels is the first level at which worker nodes can join by URL.
-const LevelTunnels = 10
-
-// LevelSteps is the first level at which durable functions have steps and items, and a turn records
-// the attempt that committed it.
-const LevelSteps = 10
-
-// LevelContinuousBackup is the first level at which a network backs itself up to S3.
-const LevelContinuousBackup = 10
-
-// LevelRollouts is the first level with rollbacks, locks and canaries.
-const LevelRollouts = 10
-
-// LevelDrafts is the first level at which calls inherit DraftTag, and those that have it are not
-// reported as failures.
-const LevelDrafts = 10
-
-// LevelConnectionChecks is the first level at which connections have the function check, and the
-// arguments for pagination, body formats and attachments.
-const LevelConnectionChecks = 10
+// These constants give the first level of each feature, in ascending order. A released value never changes.
+const (
+	// LevelAccess is the level from which on there are users, roles and tokens, and a network may be closed.
+	LevelAccess = 2
+	// LevelRuns is the level from which on the model tells partitions which inputs of
+	// a gate are joined by run.
+	LevelRuns = 2
+	// LevelPause is the level from which on a network can be paused, and keeps when it was
+	// backed up last.
+	LevelPause = 2
+	// LevelWorkflows is the level from which on there are workflows, and processors without code can have
+	// some.
+	LevelWorkflows = 2
+	// LevelLent is the level from which on nodes lend the CPUs of idle slots: the model
+	// places slots for all processors, and partitions count how many hold calls.
+	LevelLent = 2
+	// LevelRetryAfter is the level from which on a failed attempt says when the next is due.
+	LevelRetryAfter = 2
+	// LevelCompose is the level from which on several changes of the model can be one entry.
+	LevelCompose = 2
+	// LevelForgotten is the first feature level at which a key is rejected based on what was forgotten
+	// instead of on its age. A wrong clock can leave the log's time ahead of all clocks.
+	LevelForgotten = 2
+
+	// LevelBlake3 is the level from which on large values are named by their BLAKE3.
+	LevelBlake3 = 3
+	// LevelRewound is the level from which on a schedule takes ticks that a clock had leapt over.
+	LevelRewound = 3
+	// LevelBounds is the level from which on workflows send nothing that is larger than a command may be.
+	LevelBounds = 3
+	// LevelLeaving is the level from which on a processor's end cancels what its deleted sockets still hold.
+	LevelLeaving = 3
+	// LevelPins is the level from which on workflows go on with the code that served when they were sent,
+	// and partitions keep what that was made of.
+	LevelPins = 3
+	// LevelSecrets is the level from which on there are secrets, and what is encrypted with their key.
+	LevelSecrets = 3
+	// LevelSinks is the level from which on there are sinks, and partitions keep how far these have got.
+	LevelSinks = 3
+	// LevelTraces is the level from which on calls keep the trace that they were sent in.
+	LevelTraces = 3
+	// LevelAudit is the level from which on the model keeps who changed what.
+	LevelAudit = 3
+
+	// LevelLabels is the level from which on the model knows the labels of nodes, and processors need some.
+	LevelLabels = 4
+	// LevelContainers is the level from which on functions run in containers.
+	LevelContainers = 4
+	// LevelVersions is the level from which on the model keeps which commit a change of a processor has
+	// asked for.
+	LevelVersions = 4
+	// LevelApart is the level from which on the model knows which functions are to be kept apart from the node, and
+	// what its nodes do about it.
+	LevelApart = 4
+	// LevelSameSecret is the level from which on only another value of a secret replaces workers.
+	LevelSameSecret = 4
+
+	// LevelParents is the level from which on calls that were sent in a batch keep the call whose function sent them.
+	LevelParents = 5
+	// LevelTouched is the level from which on a change of plugs tells partitions only of sockets that it touches.
+	LevelTouched = 5
+	// LevelWorkflowSinks is the level from which on sinks get workflows.
+	LevelWorkflowSinks = 5
+	// LevelLastAdmin is the level from which on a closed network keeps the last of those who may do everything.
+	LevelLastAdmin = 5
+	// LevelMembers is the level from which on a workflow hears which member of a list was cancelled, also of one that is a
+	// workflow itself.
+	LevelMembers = 5
+
+	// LevelTypes is the level from which on arguments keep the types that their functions declare.
+	LevelTypes = 6
+	// LevelSchedulers is the level from which on people add schedulers, and slots are placed by scheduler, memory and preferred node.
+	LevelSchedulers = 6
+	// LevelAccounts is the level from which on processors have privileges and secret files, the network has a list of
+	// repositories, and the end of a token moves on while it is used.
+	LevelAccounts = 6
+	// LevelStepOrigins is the level from which on a step names the call whose result came in, and a failure keeps the
+	// arguments of its exception, says where its step ran, and words the failed members of a list as "member 7 (…)".
+	LevelStepOrigins = 6
+	// LevelLargeTrees is the level from which on the parts of a workflow may come as a large value.
+	LevelLargeTrees = 6
+	// LevelViews is the level from which on the model keeps where sockets are drawn, and earlier texts of functions.
+	LevelViews = 6
+
+	// LevelForcedMin is the level from which on a processor may keep all CPUs of a node.
+	LevelForcedMin = 7
+	// LevelPaths is the level from which on the model keeps since when each processor has its path over HTTP.
+	LevelPaths = 7
+	// LevelClosing is the level from which on partitions are told of no credentials in clear, and the model notes that its
+	// log is from a release that wrote some.
+	LevelClosing = 7
+	// LevelLoops is the level from which on the rounds of a loop take each other's place, and an answer that leads
+	// straight back to the same call is refused.
+	LevelLoops = 7
+	// LevelLongLists is the level from which on workflows join and split large lists in pieces.
+	LevelLongLists = 7
+
+	// LevelUnanswered is the level from which on the failure of an event that nobody answered in time names it.
+	LevelUnanswered = 8
+	// LevelInnerReruns is the level from which on a workflow that a step of a rerun answers with takes over what had
+	// finished of the same answer.
+	LevelInnerReruns = 8
+	// LevelUnbegun is the level from which on a rerun from a part behind the failure runs the steps in between.
+	LevelUnbegun = 8
+	// LevelOnce is the level from which on a workflow keeps what runs it again, and its rest is done once.
+	LevelOnce = 8
+	// LevelNested is the level from which on a saved workflow keeps its place when its last step answers with another, and
+	// the failure of such a workflow has the path of its step.
+	LevelNested = 8
+	// LevelEarlier is the level from which on what a rerun did not get to is taken over from the workflows before it.
+	LevelEarlier = 8
+
+	// LevelBuild is the first level at which a processor can have a build command.
+	LevelBuild = 9
+	// LevelTraceState is the first level at which a call's trace can have a tracestate.
+	LevelTraceState = 9
+	// LevelErrorDetails is the level from which a failure stores the attributes, cause and group members of its exception.
+	LevelErrorDetails = 9
+	// LevelTallies is the first level at which workflows count the members of their maps by outcome.
+	LevelTallies = 9
+	// LevelWorkflowRetention is the first level at which the network's retention applies to workflows.
+	LevelWorkflowRetention = 9
+	// LevelKeyScopes is the first level at which an idempotency key can be used once in each KeyScope.
+	LevelKeyScopes = 9
+	// LevelResolve is the first level at which all nodes answer a ResolveQuery.
+	LevelResolve = 9
+	// LevelExemptRuns is the level from which a full gate input does not apply backpressure to the runs
+	// that already wait at the gate.
+	LevelExemptRuns = 9
+	// LevelReleasedValues is the level from which a large value that has lost its last reference is
+	// deleted within seconds, and does not count toward the limit on unfinished uploads.
+	LevelReleasedValues = 9
+	// LevelUserDeletion is the level from which deleting a user stops or transfers the user's plugs,
+	// schedules and sinks.
+	LevelUserDeletion = 9
+	// LevelTokenParents is the level from which a token records the restricted token that created it.
+	LevelTokenParents = 9
+	// LevelDurable is the first level with delayed calls, keyed mailboxes, actors, durable functions,
+	// generators and early answers.
+	LevelDurable = 9
+	// LevelPlainText is the first level at which state machines store the plain wording of their messages.
+	LevelPlainText = 9
+	// LevelApps is the first level with apps, a processor's own variables, and MaxAppSecrets secrets.
+	LevelApps = 9
+	// LevelTags is the first level at which calls have tags.
+	LevelTags = 9
+	// LevelWebhooks is the first level with webhooks, and with sinks that select by state, post to a URL
+	// or call a socket.
+	LevelWebhooks = 9
+	// LevelProgress is the first level at which a call stores its last progress report.
+	LevelProgress = 9
+	// LevelLogMarks is the first level at which workers write log marks. Older nodes would show them as text.
+	LevelLogMarks = 9
+	// LevelMetrics is the first level at which partitions store the metrics of their calls.
+	LevelMetrics = 9
+	// LevelRoles is the first level with worker nodes and join tokens, and at which nodes have roles.
+	LevelRoles = 9
+	// LevelFleet is the first level at which the model indexes nodes and deployments, limits standby
+	// nodes, and batches the placement of slots in large networks.
+	LevelFleet = 9
+	// LevelExpiry is the first level at which a node's silence expires slots instead of its session,
+	// keep-alives are acknowledged, and processors can set lost_after.
+	LevelExpiry = 9
+	// LevelResources is the first level at which nodes offer named resources, and processors request them.
+	LevelResources = 9
+	// LevelClockGaps is the first level at which partitions record gaps in the log's time, during which
+	// data does not age.
+	LevelClockGaps = 9
+	// LevelZones is the first level at which nodes have zones, replicas and leaders are spread over the
+	// servers, and partitions can be added.
+	LevelZones = 9
+	// LevelExpressions is the first level with expressions and switches in workflows, and with built-in
+	// functions.
+	LevelExpressions = 9
+	// LevelDemand is the first level with automatic concurrency and quotas, and at which partitions report
+	// their backlogs.
+	LevelDemand = 9
+	// LevelStoredRepositories is the first level at which the model stores git repositories.
+	LevelStoredRepositories = 9
+	// LevelOIDC is the first level at which users log in with OpenID Connect.
+	LevelOIDC = 9
+	// LevelInputSchemas is the first level at which tasks have an input schema.
+	LevelInputSchemas = 9
+	// LevelBlobs is the first level with stored blobs, artifacts and retention by bytes.
+	LevelBlobs = 9
+
+	// LevelPolicies is the first level at which a call has its own policy, a batch has keyword arguments,
+	// and retries count toward a key's rate limit.
+	LevelPolicies = 10
+	// LevelChildren is the first level at which a child has a policy and tags, a parent waits for the
+	// attempts of a cancelled child workflow, and deadlocks are detected when a wait begins.
+	LevelChildren = 10
+	// LevelStateBlobs is the first level at which actors' state, checkpoints and items contain stored blobs.
+	LevelStateBlobs = 10
+	// LevelManifests is the first level at which apps have actors and durable functions, a manifest that
+	// removes functions is reviewed, and a single module can have a manifest.
+	LevelManifests = 10
+	// LevelRecordings is the first level at which a failed method retains the state that it saw, and
+	// partitions return recordings.
+	LevelRecordings = 10
+	// LevelLanes is the first level at which one command stores an ordered list of separate calls.
+	LevelLanes = 10
+	// LevelCountedPins is the first level at which partitions count the commits that open workflows use.
+	LevelCountedPins = 10
+	// LevelColocation is the first level at which the processors of a repository share a partition, and
+	// each partition has its own evaluator.
+	LevelColocation = 10
+	// LevelPointReads is the first level at which a workflow's state records that it has no deferred work.
+	LevelPointReads = 10
+	// LevelReplay2 is the first level at which new rounds of durable functions use replay version 2.
+	LevelReplay2 = 10
+	// LevelSwitchBranches is the first level at which a workflow stores the branch that a switch chose,
+	// and that a map had no members.
+	LevelSwitchBranches = 10
+	// LevelWorkflowBytes is the first level at which the network has a byte limit, which also applies to workflows.
+	LevelWorkflowBytes = 10
+	// LevelProjects is the first level at which a project can have a [tool.elasticcode] table, tasks have an
+	// edition, and apps have code overrides.
+	LevelProjects = 10
+	// LevelLeasedReads is the first level at which a worker node must name a call that it is running to
+	// read or refer to a blob or a large value.
+	LevelLeasedReads = 10
+	// LevelRestrictedPools is the first level with restricted schedulers, and with limits on the nodes and
+	// uploads of a join token.
+	LevelRestrictedPools = 10
+	// LevelTunnels is the first level at which worker nodes can join by URL.
+	LevelTunnels = 10
+	// LevelSteps is the first level at which durable functions have steps and items, and a turn records
+	// the attempt that committed it.
+	LevelSteps = 10
+	// LevelContinuousBackup is the first level at which a network backs itself up to S3.
+	LevelContinuousBackup = 10
+	// LevelRollouts is the first level with rollbacks, locks and canaries.
+	LevelRollouts = 10
+	// LevelDrafts is the first level at which calls inherit DraftTag, and those that have it are not
+	// reported as failures.
+	LevelDrafts = 10
+	// LevelConnectionChecks is the first level at which connections have the function check, and the
+	// arguments for pagination, body formats and attachments.
+	LevelConnectionChecks = 10
+	// LevelAsks is the first level with questions, asks, answers that commit with a transaction, and
+	// answers to followers and to sockets.
+	LevelAsks = 10
+	// LevelNamedSchedules is the first level at which sockets have named schedules, and past ticks can be
+	// backfilled.
+	LevelNamedSchedules = 10
+	// LevelSources is the first level with sources, broker connections and sinks that publish to them.
+	LevelSources = 10
+
+	// LevelGoApps is the first level with apps of the kind AppGo.
+	LevelGoApps = 11
+	// LevelCanaryEvidence is the first level at which a canary counts unfinished calls, and the attempts of
+	// a withdrawn commit give way to other calls.
+	LevelCanaryEvidence = 11
+	// LevelSameCode is the first level at which a single call can be rerun on its original commit.
+	LevelSameCode = 11
+	// LevelReplay3 is the first level at which new rounds of durable functions use replay version 3, and
+	// at which the answers to a durable call record their order.
+	LevelReplay3 = 11
+	// LevelEdition3 is the first level at which a project can select edition 3.
+	LevelEdition3 = 11
+	// LevelHomes keeps the calls of an actor with a slow constructor on one slot.
+	LevelHomes = 11
+	// LevelRunAhead adds the setting run_ahead.
+	LevelRunAhead = 11
+	// LevelScheduleRules is the first level at which named schedules pass to a new owner, and a tick's call
+	// keeps its tick when it runs again.
+	LevelScheduleRules = 11
+	// LevelBrokers is the first level that records when and how a source was moved, and that has the format
+	// "full", tombstones, and message identities with keys.
+	LevelBrokers = 11
+	// LevelStoredMaps is the first level at which actors have stored maps and notifications.
+	LevelStoredMaps = 11
+	// LevelWorkflowStart is the first level at which expressions can read when their workflow started.
+	LevelWorkflowStart = 11
+	// LevelCurrentLeases is the first level at which a scan of slots sees the changes of its own command.
+	LevelCurrentLeases = 11
+
+	// LevelWallClock is the first level at which the meta group records clock gaps, and at which start
+	// dates and the expiry of tokens follow the wall clock while the log's time is ahead of it.
+	LevelWallClock = 12
+	// LevelDiskHold is the first level at which a partition starts no attempts while disks are full.
+	LevelDiskHold = 12
+	// LevelProjectNames is the feature level from which a project's table can have the key name.
+	LevelProjectNames = 12
+	// LevelErasure is the feature level from which calls and actors can be erased.
+	LevelErasure = 12
+	// LevelExternal is the first level with external nodes, which bring the code of one processor.
+	LevelExternal = 12
+	// LevelOIDCMappings is the first level at which users lose a role as soon as their group does, and
+	// at which groups can come from the provider's userinfo endpoint.
+	LevelOIDCMappings = 12
+	// LevelRewind is the first level at which durable calls can be rewound.
+	LevelRewind = 12
+	// LevelRetryNow is the first level at which a user can end a retry delay.
+	LevelRetryNow = 12
+	// LevelSocketPause is the first level at which a socket can be paused.
+	LevelSocketPause = 12
+	// LevelFailedAttempts is the first level at which sockets track their failed attempts.
+	LevelFailedAttempts = 12
+	// LevelSuccessors is the first level at which a call of a deleted socket can be rerun on a new socket
+	// of the same name.
+	LevelSuccessors = 12
+	// LevelReaderSlots sends a read-only call to any slot that has loaded its actor, not only to the home.
+	LevelReaderSlots = 12
+	// LevelTurnClaims is the first level at which a step's slot can claim the parent's next turn.
+	LevelTurnClaims = 12
+	// LevelStoredCode is the first level at which the network stores deployed commits and their package
+	// versions, and avoids the nodes that cannot build them.
+	LevelStoredCode = 12
+	// LevelScopedTokens is the first level with scoped tokens. Older nodes do not pass subjects to workers.
+	LevelScopedTokens = 12
+	// LevelEarlyVariables is the first level whose commits start their interpreter with the processor's
+	// variables. Older commits receive them afterwards, because a variable such as TZ can change a replay.
+	LevelEarlyVariables = 12
+	// LevelBeatSlots is the first level at which a Celery processor with --beat has slots for its ticks.
+	LevelBeatSlots = 12
+	// LevelValueFiles is the first feature level with value files. Earlier releases can read them, but
+	// cannot free their space on a full disk.
+	LevelValueFiles = 12
+)

@@ -1,13 +1,5 @@
 package messages
 
-// LevelNamedSchedules is the first level at which sockets have named schedules, and past ticks can be
-// backfilled.
-const LevelNamedSchedules = 10
-
-// LevelScheduleRules is the first level at which named schedules pass to a new owner, and a tick's call
-// keeps its tick when it runs again.
-const LevelScheduleRules = 11
-
 // Limits of named schedules.
 const (
 	MaxSchedules         = 250_000  // per socket

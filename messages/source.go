@@ -5,13 +5,6 @@ import (
 	"time"
 )
 
-// LevelSources is the first level with sources, broker connections and sinks that publish to them.
-const LevelSources = 10
-
-// LevelBrokers is the first level that records when and how a source was moved, and that has the format
-// "full", tombstones, and message identities with keys.
-const LevelBrokers = 11
-
 // Limits of sources.
 const (
 	MaxSources      = 256  // in a network

@@ -8,9 +8,6 @@ const (
 	MaxTurnItems = 4096 // items that one turn emits
 )
 
-// LevelTurnClaims is the first level at which a step's slot can claim the parent's next turn.
-const LevelTurnClaims = 12
-
 // stepsSuffix follows the ID of a durable function's socket in the ID of the socket of its steps.
 const stepsSuffix = "/steps"
 

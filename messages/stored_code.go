@@ -1,9 +1,5 @@
 package messages
 
-// LevelStoredCode is the first level at which the network stores deployed commits and their package
-// versions, and avoids the nodes that cannot build them.
-const LevelStoredCode = 12
-
 // Limits of stored code.
 const (
 	MaxPackedFiles   = 64 << 20 // bytes of the files of a commit that is stored

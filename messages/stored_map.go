@@ -1,8 +1,5 @@
 package messages
 
-// LevelStoredMaps is the first level at which actors have stored maps and notifications.
-const LevelStoredMaps = 11
-
 // Limits of stored maps and notifications. Package mapkey has those of keys.
 const (
 	MaxMaps              = 64        // of one actor

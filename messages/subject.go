@@ -5,9 +5,6 @@ import (
 	"strings"
 )
 
-// LevelScopedTokens is the first level with scoped tokens. Older nodes do not pass subjects to workers.
-const LevelScopedTokens = 12
-
 // A call's subject is the end user whose scoped token sent it. It is stored as two tags, so reruns and
 // dead letters keep it. The second tag distinguishes it from an application's own tag named subject.
 const (

@@ -41,7 +41,7 @@ const (
 )
 
 // LevelStarted is the first feature level that has VarStarted.
-const LevelStarted = 11
+const LevelStarted = messages.LevelWorkflowStart
 
 // Program holds the expressions that one call evaluates. Its JSON form is that call's first
 // argument.

@@ -7,6 +7,8 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 // formats maps each feature level to the Pebble format that nodes use at that level. A release with
@@ -53,7 +55,7 @@ func (s *Store) FollowLevel(level uint32) error {
 		return err
 	}
 	defer s.inside.Done()
-	s.values.enabled.Store(level >= levelSeparation)
+	s.values.enabled.Store(level >= messages.LevelValueFiles)
 	to := formatOf(level)
 	if s.db.FormatMajorVersion() >= to {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 	"github.com/elasticcode/flow/raftstore/residue"
 )
@@ -38,7 +39,7 @@ func TestPurgeAllLeavesOnlyLiveData(t *testing.T) {
 			var later []kv.Write
 			for i := range 400 {
 				if i == 100 && seed > 0 {
-					f.must(f.FollowLevel(levelSeparation))
+					f.must(f.FollowLevel(messages.LevelValueFiles))
 				}
 				deleted, kept := key("deleted key"), key("kept key")
 				f.write(kv.Write{Key: deleted, Value: value("deleted value")})

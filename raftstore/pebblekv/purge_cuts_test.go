@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
 )
 
 // A customer's calls are spread over the store, and retention deletes others while the purge runs.
@@ -28,7 +29,7 @@ func TestAPurgeCopiesFewValuesAtOnce(t *testing.T) {
 			f := &filled{Store: s, t: t}
 			defer f.Close()
 			f.sliceBytes = 16 * size
-			f.must(f.FollowLevel(levelSeparation))
+			f.must(f.FollowLevel(messages.LevelValueFiles))
 			for i := range keys {
 				f.write(kv.Write{Key: key(i), Value: incompressible(byte(i), size)})
 			}

@@ -15,10 +15,6 @@ import (
 )
 
 const (
-	// levelSeparation is the first feature level with value files. Earlier releases can read them, but
-	// cannot free their space on a full disk.
-	levelSeparation = 12
-
 	minSeparated  = 1 << 10 // bytes of a value
 	maxValueFiles = 100     // that overlap within one table
 

@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )
 
@@ -50,7 +51,7 @@ func incompressible(seed byte, size int) []byte {
 }
 
 func TestOnlyLargeValuesOfPartitionsAreSeparated(t *testing.T) {
-	for level, want := range map[uint32]uint64{levelSeparation - 1: 0, levelSeparation: minSeparated} {
+	for level, want := range map[uint32]uint64{messages.LevelValueFiles - 1: 0, messages.LevelValueFiles: minSeparated} {
 		f := newEmpty(t, "state", vfs.NewMem(), level)
 		f.write(kv.Write{Key: []byte("\x00\x00\x00\x00\x01meta"), Value: make([]byte, 4*minSeparated)})
 		f.write(kv.Write{Key: []byte("\x00\x00\x00\x01\x01large"), Value: make([]byte, minSeparated)})
@@ -64,7 +65,7 @@ func TestOnlyLargeValuesOfPartitionsAreSeparated(t *testing.T) {
 }
 
 func TestSizeAndReclaimCountValueFiles(t *testing.T) {
-	f := newFilledAt(t, levelSeparation, manualCompactions)
+	f := newFilledAt(t, messages.LevelValueFiles, manualCompactions)
 	if size := f.Size(raftstore.Range{From: []byte("a"), To: []byte("z")}); size < reclaimKeys*reclaimValue {
 		t.Errorf("the size is only %d bytes", size)
 	}
@@ -80,7 +81,7 @@ func TestSizeAndReclaimCountValueFiles(t *testing.T) {
 
 // A quarter is less garbage than Pebble usually tolerates.
 func TestReclaimShrinksValueFiles(t *testing.T) {
-	f := newFilledAt(t, levelSeparation, func(*pebble.Options) {})
+	f := newFilledAt(t, messages.LevelValueFiles, func(*pebble.Options) {})
 	keep := func(i int) bool { return i%4 != 0 }
 	f.deleteAllBut(keep)
 	eventually(t, "the value files have shrunk", func() bool {
@@ -91,7 +92,7 @@ func TestReclaimShrinksValueFiles(t *testing.T) {
 }
 
 func TestExcisedValuesCauseNoBusyLoopAndAreReclaimed(t *testing.T) {
-	f := newEmpty(t, "state", vfs.NewMem(), levelSeparation)
+	f := newEmpty(t, "state", vfs.NewMem(), messages.LevelValueFiles)
 	defer f.Close()
 	for i := range 100 {
 		f.write(kv.Write{Key: append(numberedKey(i), incompressible(byte(i), 1000)...), Value: make([]byte, minSeparated)})
@@ -119,7 +120,7 @@ func TestFullDiskKeepsNoUnfinishedValueFile(t *testing.T) {
 		}
 		return nil
 	}))
-	f := newEmpty(t, "state", disk, levelSeparation)
+	f := newEmpty(t, "state", disk, messages.LevelValueFiles)
 	f.write(kv.Write{Key: numberedKey(0), Value: incompressible(0, 64<<10)})
 	f.must(f.Flush())
 	f.wantOnly(func(i int) bool { return i == 0 })
@@ -133,7 +134,7 @@ func TestFullDiskKeepsNoUnfinishedValueFile(t *testing.T) {
 // withValueFile returns a closed store's directory, and its only value file.
 func withValueFile(t *testing.T) (dir, file string) {
 	dir = t.TempDir()
-	f := newEmpty(t, dir, vfs.Default, levelSeparation)
+	f := newEmpty(t, dir, vfs.Default, messages.LevelValueFiles)
 	f.write(kv.Write{Key: numberedKey(0), Value: incompressible(0, reclaimValue)})
 	f.write(kv.Write{Key: numberedKey(1), Value: incompressible(1, reclaimValue)})
 	f.must(errors.Join(f.Flush(), f.Close()))
@@ -153,7 +154,7 @@ func TestDamagedValueFileIsReportedAsCorrupt(t *testing.T) {
 			dir, file := withValueFile(t)
 			data, _ := os.ReadFile(file)
 			succeeds(t, os.WriteFile(file, damage(data), 0o600))
-			f := newEmpty(t, dir, vfs.Default, levelSeparation)
+			f := newEmpty(t, dir, vfs.Default, messages.LevelValueFiles)
 			defer f.Close()
 			wantCorrupt := func(read func(kv.View)) {
 				view := f.Snapshot()

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/item"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -56,7 +55,7 @@ func (c *check) heldBlobs() (refs []messages.Reference) {
 // leakedHoldings adds the handles of leaked snapshots to found, and returns their calls in order.
 // Only earlier levels can leak snapshots, and their backups are not damaged.
 func (c *check) leakedHoldings(found map[value.Holding]uint64) []uint64 {
-	if c.partition.Level >= apply.LevelCurrentLeases {
+	if c.partition.Level >= messages.LevelCurrentLeases {
 		return nil
 	}
 	seqs, surplus := leakedSnapshots(c.view)

@@ -14,7 +14,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Below apply.LevelCurrentLeases, a write can save a snapshot for a read-only call whose lease has
+// Below messages.LevelCurrentLeases, a write can save a snapshot for a read-only call whose lease has
 // ended earlier in the same batch. Nothing releases that snapshot or its blobs.
 
 // leakedSnapshots returns the calls that have a snapshot but no lease, and the handles that actors

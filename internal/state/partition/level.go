@@ -20,7 +20,7 @@ func setFeatureLevel(ctx *apply.Context, c *messages.SetFeatureLevel) (*messages
 	if c.Level > ctx.Supports {
 		return nil, fmt.Errorf(OutdatedText+" %d, but this build supports levels up to %d: upgrade this node", c.Level, ctx.Supports)
 	}
-	if ctx.Partition.Level < apply.LevelForgotten && c.Level >= apply.LevelForgotten {
+	if ctx.Partition.Level < messages.LevelForgotten && c.Level >= messages.LevelForgotten {
 		ctx.Partition.Forgotten = max(0, min((ctx.Now-apply.Remembered.Microseconds())/1000, ctx.Partition.Latest)+1) // it was not counted before
 	}
 	before := ctx.Partition.Level
@@ -35,7 +35,7 @@ func setFeatureLevel(ctx *apply.Context, c *messages.SetFeatureLevel) (*messages
 			}
 		}
 	}
-	if before < apply.LevelCurrentLeases && c.Level >= apply.LevelCurrentLeases {
+	if before < messages.LevelCurrentLeases && c.Level >= messages.LevelCurrentLeases {
 		dropLeakedSnapshots(ctx)
 	}
 	return &messages.Reply{}, nil

@@ -94,12 +94,9 @@ func (ctx *Context) Slot(n slot.Name) (*slot.Slot, bool) {
 	return l, ok
 }
 
-// LevelCurrentLeases is the first level at which a scan of slots sees the changes of its own command.
-const LevelCurrentLeases = 11
-
 // FlushSlots stores the slots that have changed in memory. Call it before a scan of slots.
 func (ctx *Context) FlushSlots() {
-	if ctx.Partition.Level >= LevelCurrentLeases {
+	if ctx.Partition.Level >= messages.LevelCurrentLeases {
 		ctx.Slots.Keep()
 	}
 	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) })

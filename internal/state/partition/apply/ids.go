@@ -39,7 +39,7 @@ func (ctx *Context) IsNew(id messages.CallID) bool {
 // MayBeForgotten reports whether an unknown key with the given creation time may have belonged to a
 // call.
 func (ctx *Context) MayBeForgotten(made time.Time) bool {
-	if ctx.Partition.Level < LevelForgotten {
+	if ctx.Partition.Level < messages.LevelForgotten {
 		return made.UnixMicro() < ctx.Now-Remembered.Microseconds()
 	}
 	return made.UnixMilli() < ctx.Partition.Forgotten

@@ -36,7 +36,7 @@ type Partition struct {
 
 	Latest int64 // newest timestamp of any call or arrival ID, in milliseconds
 
-	Forgotten int64 // no key created at or after this millisecond was forgotten; maintained from LevelForgotten
+	Forgotten int64 // no key created at or after this millisecond was forgotten; maintained from messages.LevelForgotten
 
 	WakeDeferred       int64  // like Wake, for the timers in timer.Deferred
 	Delayed, Suspended uint64 // of the queued calls
@@ -85,7 +85,7 @@ func (p *Partition) save(tx kv.Tx) {
 	b = binary.AppendUvarint(binary.AppendUvarint(b, p.Unnamed), uint64(p.Latest))
 	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(p.Level)), p.Dead)
 	extended := p.WakeDeferred != timer.Never || p.Delayed+p.Suspended > 0 || p.Level >= messages.LevelMetrics // never below LevelDurable
-	if p.Level >= LevelForgotten || extended {
+	if p.Level >= messages.LevelForgotten || extended {
 		b = binary.AppendUvarint(b, uint64(p.Forgotten))
 	}
 	if extended {
@@ -100,10 +100,6 @@ func (p *Partition) save(tx kv.Tx) {
 	}
 	tx.Set([]byte(partitionKey), b)
 }
-
-// LevelForgotten is the first feature level at which a key is rejected based on what was forgotten
-// instead of on its age. A wrong clock can leave the log's time ahead of all clocks.
-const LevelForgotten = 2
 
 // Forgot records that the ID of a call that ended at the given time was forgotten. A key from a
 // client with a fast clock counts as created at that time, so that it cannot lock out other keys.

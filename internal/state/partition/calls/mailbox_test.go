@@ -113,7 +113,7 @@ func TestKeysAreAcceptedWhenTheLogIsAheadOfAllClocks(t *testing.T) {
 	w := NewWorld(t)
 	const made = int64(0x0193a1b2c3d4) // according to the clients' clocks, which are correct
 	w.Now = (made + 1000) * 1000
-	w.Do(&messages.SetFeatureLevel{Level: apply.LevelForgotten})
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelForgotten})
 	w.Socket("A", Keeping(&messages.Retention{Calls: 1}))
 	w.Grant("n/1", "0", 10)
 	send := func(at int64) *messages.Enqueue {

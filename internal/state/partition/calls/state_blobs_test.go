@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/partition"
-	"github.com/elasticcode/flow/internal/state/partition/apply"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/messages"
@@ -123,7 +122,7 @@ func TestReaderThatEndsInTheBatchOfAWriteKeepsNothing(t *testing.T) {
 	for _, outcome := range []messages.Outcome{messages.Outcome_OK, messages.Outcome_RELEASED} {
 		t.Run(outcome.String(), func(t *testing.T) {
 			w := blobCart(t)
-			w.Do(&messages.SetFeatureLevel{Level: apply.LevelCurrentLeases})
+			w.Do(&messages.SetFeatureLevel{Level: messages.LevelCurrentLeases})
 			w.Commit(w.Invoke("add", "ada", "1")[0], stateOf(holding(w, "a")))
 			next := holding(w, "b")
 			starts := Starts(readThenWrite(w, outcome, next))
@@ -145,7 +144,7 @@ func TestUpgradeDropsLeakedSnapshots(t *testing.T) {
 	w.Do(appendOf(w.Send("A", "generator")[0], 1, holding(w, "e")))
 	wantKept(w, "abcde")
 
-	w.Do(&messages.SetFeatureLevel{Level: apply.LevelCurrentLeases})
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelCurrentLeases})
 	wantKept(w, "bcde")
 	w.Ok(running)
 	wantKept(w, "bce")
