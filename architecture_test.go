@@ -255,14 +255,12 @@ func TestLeaderAndAgentDoNotImportEachOther(t *testing.T) {
 	}
 }
 
-// commandFamilies are the packages below cmd/flowcli that define commands.
-var commandFamilies = []string{"backup", "check", "compose", "dev", "doctor", "erase", "reproduce", "scaffold", "workflow"}
-
+// Package main reaches the families through package root.
 func TestOnlyMainImportsCommandFamilies(t *testing.T) {
 	for _, p := range list(t, "./cmd/flowcli/...") {
-		for _, family := range commandFamilies {
-			if p.short() != "cmd/flowcli" && slices.Contains(p.Imports, modulePath+"/cmd/flowcli/"+family) {
-				t.Errorf("%s imports cmd/flowcli/%s; move the shared code to a package without commands", p.short(), family)
+		for _, imported := range p.Imports {
+			if p.short() != "cmd/flowcli/root" && strings.HasPrefix(imported, modulePath+"/cmd/flowcli/commands/") {
+				t.Errorf("%s imports %s; move the shared code to cli or view", p.short(), imported)
 			}
 		}
 	}

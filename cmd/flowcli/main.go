@@ -9,6 +9,8 @@ import (
 	"runtime/debug"
 	"syscall"
 
+	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/root"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -21,7 +23,7 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second interrupt ends the process at once
-	code := run(ctx, os.Args[1:], newWorld())
+	code := root.Run(ctx, os.Args[1:], cli.NewSystem())
 	stop()
 	os.Exit(code)
 }

@@ -1,11 +1,16 @@
+// Package command has the rules for arguments, help topics and error hints that all commands share. It
+// does not use the network or the terminal.
 package command
 
 import (
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/elasticcode/flow/cmd/flowcli/argv"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -56,3 +61,52 @@ func Group(use, short, long string, children ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(children...)
 	return cmd
 }
+
+// ArgumentsBetween bounds how many words stand without a flag.
+func ArgumentsBetween(least, most int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) < least {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "missing argument").WithHint("%s", UsageLine(cmd))
+		}
+		return NoArguments(cmd, args[min(most, len(args)):])
+	}
+}
+
+// UsageLine is how a command is typed.
+func UsageLine(cmd *cobra.Command) string {
+	switch {
+	case !cmd.HasParent():
+		return cmd.Name() + " [OPTIONS] COMMAND …"
+	case cmd.HasSubCommands() && !argv.TakesWord(cmd):
+		return cmd.CommandPath() + " COMMAND …"
+	}
+	_, words, _ := strings.Cut(cmd.Use, " ")
+	return strings.TrimSpace(cmd.CommandPath() + " [OPTIONS] " + words)
+}
+
+// ReadTokenFile returns the token in the file that --from-file names.
+func ReadTokenFile(cmd *cobra.Command, path string) (string, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), "--from-file", "%v", err)
+	}
+	token := strings.TrimSpace(string(text))
+	if token == "" {
+		return "", messages.Errorf(messages.Invalid, cmd.CommandPath(), "--from-file", "the file %s is empty", path)
+	}
+	return token, nil
+}
+
+// CommandLine is a command as it was typed, without its flags.
+func CommandLine(cmd *cobra.Command, args []string) string {
+	line := cmd.CommandPath()
+	for _, arg := range args {
+		if arg == "" || arg[0] == '-' {
+			break
+		}
+		line += " " + arg
+	}
+	return line
+}
+
+func FlagText(flags *pflag.FlagSet, name string) string { return flags.Lookup(name).Value.String() }

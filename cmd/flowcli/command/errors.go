@@ -1,5 +1,7 @@
 package command
 
+import "github.com/elasticcode/flow/messages"
+
 // ActionNeeded makes flowcli exit with code 11 and no message. The command has already printed the reason.
 type ActionNeeded struct{}
 
@@ -22,3 +24,14 @@ type hinted struct {
 
 func (h hinted) Unwrap() error { return h.error }
 func (h hinted) Hint() string  { return h.hint }
+
+// WithOperation names what somebody wanted in an error of a step on the way there.
+func WithOperation(what string, err error) error {
+	e, ok := err.(*messages.Error) //nolint:errorlint // copying a wrapped error would lose its wrappers
+	if !ok {
+		return err
+	}
+	named := *e
+	named.Op = what
+	return &named
+}

@@ -54,3 +54,18 @@ func wordOf(cmd *cobra.Command) string {
 	}
 	return "NAME"
 }
+
+// TakesID makes a command be about one thing that has no name: its id stands as
+// a word, or behind --id.
+func TakesID(cmd *cobra.Command, what string, run func(cmd *cobra.Command, id string) error) {
+	cmd.Args = AtMostOne
+	cmd.Flags().String("id", "", "ID of the "+what)
+	argv.Short(cmd.Flags(), "id", "i")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		id, err := Named(cmd, args)
+		if err != nil {
+			return err
+		}
+		return run(cmd, id)
+	}
+}

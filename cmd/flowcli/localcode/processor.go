@@ -10,7 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/client"
-	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
@@ -18,17 +19,11 @@ import (
 	"github.com/elasticcode/flow/messages/setting"
 )
 
-// Env reads the user's environment variables, and prints warnings.
-type Env interface {
-	Getenv(name string) string
-	Notef(format string, args ...any)
-}
-
 // PythonUsage is the help of the flag --python.
 const PythonUsage = `interpreter that runs the code on this machine (default "python3", or "node" for Node.js code)`
 
 // Processor returns how a processor loads its code, and warns of the secrets that are missing here.
-func Processor(ctx context.Context, env Env, net *client.Client, name string) (*messages.RecordedProcessor, error) {
+func Processor(ctx context.Context, c *cli.CLI, net *client.Client, name string) (*messages.RecordedProcessor, error) {
 	p, err := client.Ask(ctx, net, messagesconnect.RecordingsClient.GetProcessor, &messages.GetRecordedProcessorRequest{Processor: name})
 	if err != nil {
 		return nil, err
@@ -36,8 +31,8 @@ func Processor(ctx context.Context, env Env, net *client.Client, name string) (*
 	if _, builtin := messages.BuiltinOf(p.Code.GetGitrepo()); builtin || p.Code.GetModule()+p.Code.GetModulepath() == "" {
 		return nil, messages.Errorf(messages.Invalid, "run the code of", "processor "+p.Name, "the processor has no code from a repository")
 	}
-	if missing := slices.DeleteFunc(slices.Clone(p.Secrets), func(name string) bool { return env.Getenv(name) != "" }); len(missing) > 0 {
-		env.Notef("warning: secrets are never fetched; if the code needs them, set these variables: %s", display.List(missing))
+	if missing := slices.DeleteFunc(slices.Clone(p.Secrets), func(name string) bool { return c.Getenv(name) != "" }); len(missing) > 0 {
+		c.Notef("warning: secrets are never fetched; if the code needs them, set these variables: %s", view.List(missing))
 	}
 	return p, nil
 }

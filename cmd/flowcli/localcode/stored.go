@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/client"
-	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/code/storedrepo"
 	"github.com/elasticcode/flow/messages"
@@ -25,7 +25,7 @@ func ExportStored(ctx context.Context, net *client.Client, name, commit, dir str
 	}
 	at := slices.IndexFunc(commits, func(c *messages.StoredCommit) bool { return c.Hash == commit })
 	if at < 0 {
-		return Tree{}, messages.Errorf(messages.NotFound, "export commit", display.ShortHash(commit), "the repository %s%s does not have this commit", messages.StoredPrefix, name)
+		return Tree{}, messages.Errorf(messages.NotFound, "export commit", view.ShortHash(commit), "the repository %s%s does not have this commit", messages.StoredPrefix, name)
 	}
 	if err := WriteRepository(ctx, dir, commits[:at+1]); err != nil {
 		return Tree{}, err

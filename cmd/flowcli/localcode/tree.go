@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/messages"
@@ -106,7 +106,7 @@ func (t Tree) Export(ctx context.Context, commit, dir string) (Tree, error) {
 		command := exec.CommandContext(ctx, "git", args...)
 		command.Dir, command.Env = t.Dir, append(os.Environ(), "GIT_INDEX_FILE="+index)
 		if output, err := command.CombinedOutput(); err != nil {
-			return Tree{}, messages.Errorf(messages.Invalid, "export commit", display.ShortHash(commit), "%s", cmp.Or(display.FirstLine(string(output)), err.Error()))
+			return Tree{}, messages.Errorf(messages.Invalid, "export commit", view.ShortHash(commit), "%s", cmp.Or(view.FirstLine(string(output)), err.Error()))
 		}
 	}
 	exported, err := TreeIn(dir)

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
@@ -33,7 +33,7 @@ func GitWith(ctx context.Context, dir, input string, args ...string) (string, er
 		return "", messages.Errorf(messages.NotFound, "run", "git", "git is not installed")
 	}
 	if err != nil {
-		return "", messages.Errorf(messages.Invalid, "run git in", dir, "%v", cmp.Or(display.FirstLine(problem.String()), err.Error()))
+		return "", messages.Errorf(messages.Invalid, "run git in", dir, "%v", cmp.Or(view.FirstLine(problem.String()), err.Error()))
 	}
 	return strings.TrimRight(string(out), "\n"), nil
 }

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/elasticcode/flow/cmd/flowcli/display"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -38,7 +38,7 @@ func OnlyModule(op, dir string, files []string) (string, error) {
 	case 1:
 		return modules[0], nil
 	}
-	return "", SeveralModules{messages.Errorf(messages.Invalid, op, dir, "found several modules").WithHint("select one with -m: %s", display.List(modules))}
+	return "", SeveralModules{messages.Errorf(messages.Invalid, op, dir, "found several modules").WithHint("select one with -m: %s", view.List(modules))}
 }
 
 // SelectionHint explains how to select the code of a Go or Node.js project. It returns "" for other directories.

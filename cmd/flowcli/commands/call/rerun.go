@@ -1,0 +1,76 @@
+package call
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
+	"github.com/elasticcode/flow/messages"
+)
+
+// NewRerun extends cmd, which is a new `workflow rerun`, to accept failed calls.
+func NewRerun(c *cli.CLI, cmd *cobra.Command) *cobra.Command {
+	cmd.Use = "rerun [ID]"
+	cmd.Aliases = []string{"retry"}
+	cmd.Short = "Rerun a failed workflow or call"
+	cmd.Long = `Rerun a failed workflow or call, and print the ID of the new call.
+
+A workflow restarts from the part that failed, or from the part set with --from. A call
+runs again with its original arguments.
+
+With --state queued and other filters, no call is rerun. Instead, the calls and steps that are
+waiting for a retry become due now, and the IDs of the calls are printed. This adds no
+attempt. Rate limits still apply, and delayed calls stay delayed.`
+	cmd.Example = "flowcli rerun last\nflowcli rerun 0193a1b2-c3d4-7001-8f00-0123456789ab --from 1.17 --data '\"b.csv\"' --wait\nflowcli retry -s shop.notify --state queued"
+	rerunWorkflow := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) != 1 || cmd.Flag("socket").Changed {
+			return rerunWorkflow(cmd, args)
+		}
+		id, err := calls.Resolve(c, cmd, args[0])
+		if err != nil {
+			return rerunWorkflow(cmd, args) // that command reports the error
+		}
+		net, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		call, err := net.GetCall(cmd.Context(), id, false)
+		if err != nil {
+			return err
+		}
+		if call.IsWorkflow || call.Workflow != "" || call.Kind.Durable() {
+			return rerunWorkflow(cmd, []string{id})
+		}
+		for _, flag := range []string{"from", "data", "input", "same-code"} {
+			if cmd.Flag(flag).Changed {
+				return messages.Errorf(messages.Invalid, cmd.CommandPath(), "--"+flag, "this flag applies only to workflows, but %s is an ordinary call to socket %s", id, call.Socket).
+					WithHint("to change the call's arguments before a rerun, use: flowcli dead edit %s", id)
+			}
+		}
+		if state := view.CallState(call); state == "finished" || state == "cancelled" || !view.HasEnded(call) {
+			return messages.Errorf(messages.Conflict, "rerun", "call "+id, "only failed calls can be rerun (state: %s)", state).WithHint("to create a new call, use flowcli run %s …; to list failed calls, use flowcli ls dead", call.Socket)
+		}
+		sent, err := net.RedriveDead(cmd.Context(), []string{id}, c.User)
+		if err != nil {
+			return err
+		}
+		for _, again := range sent {
+			if again.Error != nil {
+				return again.Error.Err()
+			}
+			if wait, _ := cmd.Flags().GetBool("wait"); wait {
+				return printResult(cmd.Context(), c, net, again.Call, 0)
+			}
+			if _, err := fmt.Fprintln(c.Out, again.Call); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	retriesWithFilters(c, cmd)
+	return cmd
+}

@@ -1,0 +1,79 @@
+package cluster
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/command"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
+)
+
+// newPause returns the command that pauses the network.
+func newPause(c *cli.CLI) *cobra.Command {
+	return &cobra.Command{
+		Use:   "pause",
+		Short: "Pause all calls and schedules on every node",
+		Long: `Pause the entire network until you resume it.
+
+New calls are accepted and queued. Running calls have 10 seconds to complete. A call that
+takes longer runs again after the network resumes.
+Schedules do not fire, and nothing times out.`,
+		Example: "flowcli network pause",
+		Args:    command.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			network, err := c.Connect()
+			if err != nil {
+				return err
+			}
+			r, err := network.Pause(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if c.Structured() {
+				return c.WriteDocument(view.ObjectDocument(r.Object))
+			}
+			_, err = fmt.Fprintf(c.Out, c.Say("Paused network %s. To resume it, run: flowcli network resume\n", "network %s is paused; go on with: flowcli network resume\n"), r.Object.GetName())
+			return err
+		},
+	}
+}
+
+// newResume returns the command that resumes the network.
+func newResume(c *cli.CLI) *cobra.Command {
+	return &cobra.Command{
+		Use:   "resume",
+		Short: "Resume a paused network",
+		Long: `Resume a paused network, including one that was restored from a backup.
+
+Queued calls start running. The --missed setting of each socket determines whether scheduled
+calls that were due during the pause are sent now. Timeouts that elapsed during the pause
+take effect immediately.`,
+		Example: "flowcli network resume",
+		Args:    command.NoArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			network, err := c.Connect()
+			if err != nil {
+				return err
+			}
+			info, err := network.Network(cmd.Context())
+			if err != nil {
+				return err
+			}
+			waiting := int64(0)
+			for _, g := range info.Groups {
+				waiting += g.Queued
+			}
+			r, err := network.Resume(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if c.Structured() {
+				return c.WriteDocument(view.ObjectDocument(r.Object))
+			}
+			_, err = fmt.Fprintf(c.Out, c.Say("Resumed network %s with %s queued\n", "network %s goes on; to run: %s\n"), r.Object.GetName(), view.Counted(waiting, "call"))
+			return err
+		},
+	}
+}

@@ -1,0 +1,48 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestTheNextNodeToRestartIsOldAndLeadsLeast(t *testing.T) {
+	node := func(name, version string, level uint32) *messages.Object {
+		return &messages.Object{Name: name, Status: "up", Spec: &messages.Object_Node{Node: &messages.Node{Version: version, FeatureLevel: level}}}
+	}
+	info := &messages.NetworkInfo{Nodes: []*messages.Object{node("a", "old", 5), node("b", "new", 6), node("c", "old", 5)}, Groups: []*messages.GroupInfo{{Leader: "a"}}}
+	if got := nextRestart(classicWording, info); len(got) != 1 || got[0].details != "c" {
+		t.Errorf("it says %v, want c", got)
+	}
+	info.Nodes[1].Status = "down"
+	if got := nextRestart(classicWording, info); len(got) != 1 || got[0].details != "b, which is down" {
+		t.Errorf("it says %v while b is down", got)
+	}
+}
+
+func TestUpgradeCheckShowsNextStep(t *testing.T) {
+	node := func(name, version string, level uint32) *messages.Object {
+		return &messages.Object{Name: name, Spec: &messages.Object_Node{Node: &messages.Node{Version: version, FeatureLevel: level}}}
+	}
+	now := time.UnixMicro(1_800_000_000_000_000)
+	for _, test := range []struct {
+		name string
+		info *messages.NetworkInfo
+		want string // expected fixes for versions, feature level, fault tolerance and backup
+	}{
+		{"half way", &messages.NetworkInfo{FeatureLevel: 2, LossesTolerated: 0, Nodes: []*messages.Object{node("a", "1", 2), node("b", "2", 3)}},
+			"restart the others|-|wait before|make one"},
+		{"all have changed", &messages.NetworkInfo{FeatureLevel: 2, LossesTolerated: 1, LevelDue: now.Add(time.Hour).UnixMicro(), BackupAt: now.Add(-time.Hour).UnixMicro(), Nodes: []*messages.Object{node("a", "2", 3), node("b", "2", 3)}},
+			"-|until then|-|-"},
+		{"done", &messages.NetworkInfo{FeatureLevel: 3, BackupAt: now.UnixMicro(), Nodes: []*messages.Object{node("a", "2", 3)}}, "-|-|-|-"},
+	} {
+		checks := upgradeChecks(classicWording, test.info, now)
+		for i, want := range strings.Split(test.want, "|") {
+			if got := checks[i].fix; want == "-" && got != "" || want != "-" && !strings.HasPrefix(got, want) {
+				t.Errorf("%s: %s is %s, to do: %q; want %q", test.name, checks[i].what, checks[i].details, got, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/elasticcode/flow/cmd/flowcli/document"
+	"github.com/elasticcode/flow/messages"
+)
+
+// CallPolicyText lists the settings that a call overrides, one on each line.
+func CallPolicyText(p *messages.StepPolicy) string {
+	if p == nil {
+		return ""
+	}
+	var lines []string
+	if p.Retries != nil {
+		lines = append(lines, fmt.Sprintf("Retries: %d", p.GetRetries()))
+	}
+	if p.Retrydelay != nil {
+		lines = append(lines, fmt.Sprintf("Initial retry delay: %s", time.Duration(p.GetRetrydelay())*time.Millisecond))
+	}
+	if len(p.NoRetry) > 0 {
+		lines = append(lines, "Not retried: "+strings.Join(p.NoRetry, ", "))
+	}
+	if p.GetTimelimit() > 0 {
+		lines = append(lines, fmt.Sprintf("Time limit: %s", time.Duration(p.GetTimelimit())*time.Millisecond))
+	} else if p.Timelimit != nil {
+		lines = append(lines, "Time limit: none")
+	}
+	return strings.Join(lines, "\n")
+}
+
+// callPolicyDocument has the settings that a call overrides. Durations are in milliseconds.
+func callPolicyDocument(p *messages.StepPolicy) (d document.Object) {
+	if p.Retries != nil {
+		d = append(d, document.Member{Name: "retries", Value: p.GetRetries()})
+	}
+	if p.Retrydelay != nil {
+		d = append(d, document.Member{Name: "retrydelay", Value: p.GetRetrydelay()})
+	}
+	if p.Timelimit != nil {
+		d = append(d, document.Member{Name: "timelimit", Value: p.GetTimelimit()})
+	}
+	if len(p.NoRetry) > 0 {
+		d = append(d, document.Member{Name: "no_retry", Value: p.NoRetry})
+	}
+	return d
+}
