@@ -26,7 +26,7 @@ func TestDataOfAReleaseIsErasedFromItsFiles(t *testing.T) {
 			if found, err := residue.Scan(node.Data, markers...); err != nil || len(found) != len(markers) {
 				t.Fatalf("before the erasure: %v, %v", found, err)
 			}
-			l.cli("upgrade", "finish")
+			l.cli("upgrade", "finish", "--yes")
 			l.cli("erase", call, message, "--actor", "third.Board/weekly", "--reason", "test", "--yes")
 			ctx, cancel := context.WithTimeout(t.Context(), soon)
 			defer cancel()
