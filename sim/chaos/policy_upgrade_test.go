@@ -87,6 +87,7 @@ func TestAKeyHasOneCallDuringAnUpgrade(t *testing.T) {
 	if want := len(blocks) * keysPerBlock; ran != want {
 		t.Errorf("%d keys made %d calls", want, ran)
 	}
+	l.wantIdenticalReplicas()
 }
 
 // sender is a running keySender.

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -26,6 +27,8 @@ type releasedWork struct {
 	GeneratorCall   string // kept.count(3)
 	Conversation    string // typed.chat(), which has had one message; empty if the data lacks the module typed
 	TypedStep       string // waits for the event count after a step that returned a Decimal; empty if the data lacks the module third
+	ExternalCall    string // image.refund(), which waits for the event amount after two steps; empty if the data has no external processor
+	PausedCall      string // image.ping(), whose socket is paused
 }
 
 // continuesWork checks the work that a work.json file lists. The actor kept.Cart "ada" must also
@@ -58,6 +61,9 @@ func (l *lab) continuesWork(file string) {
 	}
 	if work.TypedStep != "" {
 		l.wantMapAndTypedStep(work.TypedStep)
+	}
+	if work.ExternalCall != "" {
+		l.wantExternalWorkToContinue(work, filepath.Join(filepath.Dir(file), "image"))
 	}
 }
 

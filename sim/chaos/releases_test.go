@@ -32,6 +32,7 @@ var workFiles = map[string]string{
 	"4327f9fa": releases + "/4327f9fa/work.json",
 	"a032240c": releases + "/a032240c/work.json",
 	"70460e4d": releases + "/70460e4d/work.json",
+	"d602559f": releases + "/d602559f/work.json",
 }
 
 // heldSocket belongs to the stopped processor idle, so its calls stay queued.

@@ -60,6 +60,10 @@ func TestVersionsMix(t *testing.T) {
 		l.until("the feature level to rise, everywhere", soon, func() bool { return l.level() == messages.FeatureLevel })
 		endCalls()
 		l.refusesOlder(w.Nodes[2], old)
+	} else {
+		// Both builds have the same level, so the flag makes the release act as an older one.
+		// TestAKeyHasOneCallDuringAnUpgrade raises the level in either case.
+		l.refusesOlder(w.Nodes[2], old, "--feature-level", strconv.Itoa(int(level-1)))
 	}
 	end()
 	t.Logf("%d calls were answered meanwhile, the slowest after %s", ledger.Len(), ledger.Slowest())
@@ -112,7 +116,7 @@ var divergence = regexp.MustCompile(`.*(diverged|another state than the others).
 
 // refusesOlder starts a node of the older version on the data of one that has
 // changed, and on an empty directory: it ends, and says what to do.
-func (l *lab) refusesOlder(n *Node, old string) {
+func (l *lab) refusesOlder(n *Node, old string, flags ...string) {
 	l.t.Helper()
 	if err := n.Stop(); err != nil {
 		l.t.Errorf("node %s ended with %v", n.Name, err)
@@ -120,7 +124,7 @@ func (l *lab) refusesOlder(n *Node, old string) {
 	for _, data := range []string{n.Data, filepath.Join(l.w.Dir, "fresh")} {
 		ctx, cancel := context.WithTimeout(l.t.Context(), soon)
 		args := []string{"--name", filepath.Base(data), "--runtime", filepath.Join(l.w.Dir, "run"), "--data", data, "--join", l.w.Nodes[0].GossipAddress()}
-		out, err := exec.CommandContext(ctx, filepath.Join(old, "node"), args...).CombinedOutput()
+		out, err := exec.CommandContext(ctx, filepath.Join(old, "node"), append(args, flags...)...).CombinedOutput()
 		cancel()
 		if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) || exit.ExitCode() != 1 || !strings.Contains(string(out), "the network is at feature level") {
 			l.t.Errorf("the older version, in %s: %v\n%s", data, err, out)

@@ -13,7 +13,8 @@ import (
 
 const (
 	chart = "../../deploy/helm/flow"
-	// releasedCommit has version 0.1.0 of the chart.
+	// releasedCommit has version 0.1.0 of the chart. The tests need its layout, with one StatefulSet
+	// for each zone, so it does not follow the last release.
 	releasedCommit = "4327f9fa"
 	threeZones     = "servers.zones={a,b,c}"
 )
@@ -143,7 +144,7 @@ func (r *release) refuses(reason string, values ...string) {
 	}
 }
 
-// releasedChart returns the directory of the last released chart.
+// releasedChart returns the directory of the chart at releasedCommit.
 func (r *release) releasedChart() string {
 	dir := r.TempDir()
 	if out, err := exec.Command("sh", "-ec", `git -C ../.. archive -o "$1/chart.tar" "$0:deploy/helm/flow"; tar -xf "$1/chart.tar" -C "$1"; rm "$1/chart.tar"`, releasedCommit, dir).CombinedOutput(); err != nil {

@@ -29,7 +29,7 @@ var scripts = map[string]string{
 	"typescript": `node --test --test-reporter=tap "sdk/typescript/tests/$1"`,
 	"pytest":     `cd "$1"; PYTHONPATH=$TREE/sdk/python "$TREE/bin/env/python/bin/python3" -m pytest -q -rsfE -p no:cacheprovider -p elasticcode._pytest .`,
 	"python": `
-		case $1 in data_tests/* | typing_tests/* | test_frameworks.py | test_anyio.py) env=python ;; *) env=basic ;; esac
+		case $1 in data_tests/* | dev_tests/* | typing_tests/* | test_frameworks.py | test_anyio.py) env=python ;; *) env=basic ;; esac
 		cd "sdk/python/tests/$(dirname "$1")"
 		PATH=$PATH:$TREE/bin/env/programs/bin FLOW_TEST_FRAMEWORKS=1 "$TREE/bin/env/$env/bin/python3" -m unittest -v "$(basename "$1" .py)"`,
 }
@@ -37,7 +37,7 @@ var scripts = map[string]string{
 // allJobs returns the names of the jobs, as CLIENT/KIND/NAME.
 func allJobs() ([]string, error) {
 	programs := []string{"pytest/sdk/python/tests/agent_tests", "pytest/examples/chat", "pytest/examples/prices", "pytest/examples/support",
-		"module/examples/orders", "typescript/client.cjs"}
+		"module/examples/orders", "typescript/browser.mjs", "typescript/client.cjs"}
 	tests, err := exec.Command(trees+"/old/bin/features.test", "-test.list", manualTests).Output()
 	if err != nil {
 		return nil, fmt.Errorf("list the release's tests: %w", err)

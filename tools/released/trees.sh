@@ -11,6 +11,8 @@ mkdir -p "$trees"/{old,new}/bin/env
 tar -cC "$release" --exclude ./bin . | tar -xC "$trees/old"
 git ls-files -z --cached --others --exclude-standard -- . "${programs[@]/#/:!}" | tar -c --null --ignore-failed-read -T - | tar -xC "$trees/new"
 tar -cC "$release" "${programs[@]}" | tar -xC "$trees/new"
+# This wrapper runs a file in internal/, whose path can differ between releases.
+cp -r sdk/python/tests/quick_uv "$trees/new/sdk/python/tests"
 cp "$release/bin/flowcli" "$trees/old/bin"
 cp bin/flowcli "$trees/new/bin"
 
@@ -31,5 +33,6 @@ for tree in "$trees"/{old,new}; do
   ln -s "$root"/bin/env/{basic,python,programs,kafka} bin/env/
   ln -s "$trees/previous" bin/env/release
   ln -s "$root/sdk/typescript/node_modules" sdk/typescript/
+  ln -s "$root/sdk/typescript/vitest/node_modules" sdk/typescript/vitest/
   python3 -m compileall -q sdk/python/elasticcode
 done

@@ -78,7 +78,7 @@ def __getattr__(name: str) -> Any:
     return value
 
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 
 __all__ = [
     "Actor", "Blob", "Call", "Cancelled", "Denied", "Directory", "Expired", "File", "FlowError", "Full", "Gone", "Items", "Network", "NotFound", "Progress", "Quarantined",
