@@ -15,7 +15,7 @@ func variable(flag string) string {
 	return "FLOW_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// spreadDelayVariable lets end-to-end tests shorten node.Config.SpreadDelay. It is not a setting for users.
+// spreadDelayVariable lets end-to-end tests shorten config.Config.SpreadDelay. It is not a setting for users.
 const spreadDelayVariable = "FLOW_TEST_SPREAD_DELAY"
 
 // foreignVariables lists the variables that flowcli, the clients, running calls and this project's tests use.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/elasticcode/flow/internal/node"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/eventlog"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/amount"
@@ -20,7 +20,7 @@ import (
 )
 
 type options struct {
-	config    node.Config
+	config    config.Config
 	resources []string
 	logLevel  string
 	logFormat string

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/elasticcode/flow/internal/node"
+	"github.com/elasticcode/flow/internal/node/config"
 )
 
 // noEnvironment is one without FLOW_ variables.
@@ -37,7 +37,7 @@ func TestFlagsBecomeTheConfig(t *testing.T) {
 		t.Errorf("hosts %v, web UI %v", c.Hosts, c.UI)
 	}
 	c.Join, c.Logger = nil, nil
-	want := node.Config{Data: "d", Port: 7500, Bind: "127.0.0.2", Advertise: "host", Expect: 3, Partitions: 5, CPUs: 4, Name: "n", Key: "k",
+	want := config.Config{Data: "d", Port: 7500, Bind: "127.0.0.2", Advertise: "host", Expect: 3, Partitions: 5, CPUs: 4, Name: "n", Key: "k",
 		LogStore: "bolt", Insecure: true, Runtime: "r", Python: "p", Pprof: "127.0.0.1:1", FeatureLevel: "0", Restored: true}
 	if !same(c, want) {
 		t.Errorf("got  %+v\nwant %+v", c, want)
@@ -53,7 +53,7 @@ func TestAnInviteMayComeWithTheCommandThatItWasPrintedIn(t *testing.T) {
 }
 
 // same compares what flags can set.
-func same(a, b node.Config) bool {
+func same(a, b config.Config) bool {
 	return a.Data == b.Data && a.Port == b.Port && a.Bind == b.Bind && a.Advertise == b.Advertise && a.Expect == b.Expect &&
 		a.Partitions == b.Partitions && a.CPUs == b.CPUs && a.Name == b.Name && a.Key == b.Key && a.LogStore == b.LogStore && a.Insecure == b.Insecure &&
 		a.Runtime == b.Runtime && a.Python == b.Python && a.Pprof == b.Pprof && a.FeatureLevel == b.FeatureLevel &&

@@ -1,4 +1,4 @@
-// Command node is the daemon: flags, node.Config, Run, exit code.
+// Command node is the daemon: flags, config.Config, Run, exit code.
 package main
 
 import (
@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/elasticcode/flow/internal/node"
+	"github.com/elasticcode/flow/internal/node/shutdown"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -94,7 +95,7 @@ func run(args []string) int {
 		switch err := n.Run(ctx); {
 		case err == nil:
 			return 0
-		case !errors.Is(err, node.ErrRestart) || ctx.Err() != nil:
+		case !errors.Is(err, shutdown.ErrRestart) || ctx.Err() != nil:
 			o.printError(fmt.Sprintf("node: %v\n", err))
 			return 1
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/elasticcode/flow/internal/node"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -70,7 +70,7 @@ var sharedFlags = [][2]string{
 
 // workerOptions are the settings of the command worker.
 type workerOptions struct {
-	node.ExternalOptions
+	config.ExternalOptions
 	queues []string
 	beat   bool
 }

@@ -17,6 +17,11 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/rotation"
 	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/internal/node/actorlink"
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/controller"
+	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/node/secrets"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -26,11 +31,11 @@ import (
 // or a query, decide whether a worker node may send it, and add it here. If it may, cluster/allowlist
 // must check that the request concerns only that node and its pool.
 var (
-	allowedKinds = []peer.Kind{cluster.KindPropose, cluster.KindReadIndex, cluster.KindQuery, kindActor,
+	allowedKinds = []peer.Kind{cluster.KindPropose, cluster.KindReadIndex, cluster.KindQuery, actorlink.Kind,
 		cluster.KindView, cluster.KindAnnounce, cluster.KindLeave, cluster.KindRepository, cluster.KindCode, cluster.KindCredential, cluster.KindAllowBlobs}
 	// 4 to 11 are the router's: call, await, servers, placements, hosted, await some, digest and poll.
 	// The last two belong to the rollback guard.
-	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, kindProbeDisk, kindApplied, kindHoldBlobs, kindBackupStatus, kindKeys, kindConfirm, kindClosing, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}
+	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, controller.KindProbeDisk, replica.KindApplied, kindHoldBlobs, controller.KindBackupStatus, secrets.KindKeys, kindConfirm, kindClosing, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}
 
 	allowedCommands = strings.Fields("Grant Revoke Complete CompleteBatch AppendItems Report")
 	deniedCommands  = strings.Fields(`
@@ -53,7 +58,7 @@ var (
 
 const tokenText = "a-token-for-the-gpu-pool-of-this-test"
 
-func withAuthentication(c *Config) { c.Access, c.LocalTrust = "closed", true }
+func withAuthentication(c *config.Config) { c.Access, c.LocalTrust = "closed", true }
 
 // twoPools is a closed network with the schedulers default and gpu. Each has a processor with a
 // secret, and both are named after the scheduler. The join token belongs to gpu.
@@ -71,7 +76,7 @@ func twoPools(t *testing.T) *world {
 
 func (w *world) object(kind messages.Kind, name string) *messages.Object {
 	w.t.Helper()
-	o, err := see(w.nodes[0], func(v kv.View) *messages.Object { o, _ := model.Get(v, kind, name); return o })
+	o, err := replica.Read(w.nodes[0].model, func(v kv.View) *messages.Object { o, _ := model.Get(v, kind, name); return o })
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -98,7 +103,7 @@ func (w *world) joinAsWorker() *tokenHolder {
 		t.Fatal(err)
 	}
 	h := &tokenHolder{t: t, key: key, id: key.ID(token), server: server.self.Node}
-	h.config = peer.Config{Network: key.Network(peer.TCP{}), Address: "127.0.0.1:0", Node: h.id, NetworkID: server.network(),
+	h.config = peer.Config{Network: key.Network(peer.TCP{}), Address: "127.0.0.1:0", Node: h.id, NetworkID: server.self.Network(),
 		Resolve: func(messages.NodeID) (string, bool) { return server.info.PeerAddress, true }}
 	if h.Transport, err = peer.New(h.config); err != nil {
 		t.Fatal(err)
@@ -254,7 +259,7 @@ func TestWorkerNodeActsOnlyForItselfAndItsPool(t *testing.T) {
 		for _, f := range change {
 			f(e)
 		}
-		return second(h.ask(kindActor, e))
+		return second(h.ask(actorlink.Kind, e))
 	}
 	allowBlobs := func(processor string) error {
 		return second(h.ask(cluster.KindAllowBlobs, &messages.AllowBlobsRequest{Call: messages.NewCallID("k", 1, 0).Bytes(), Processor: processor}))
@@ -302,7 +307,7 @@ func TestWorkerNodeActsOnlyForItselfAndItsPool(t *testing.T) {
 	}
 
 	// The transport never sends the keys or a new secret to a worker node.
-	for _, kind := range []peer.Kind{kindKeys, rotation.Kind} {
+	for _, kind := range []peer.Kind{secrets.KindKeys, rotation.Kind} {
 		if _, err := w.nodes[0].peers.Request(t.Context(), h.id, kind, nil); !errors.Is(err, messages.Denied) || !errors.Is(err, peer.ErrNotSent) {
 			t.Errorf("kind %d to a worker node: %v", kind, err)
 		}
@@ -315,7 +320,7 @@ func TestWorkerNodeActsOnlyForItselfAndItsPool(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer impostor.Close()
-	if _, err := impostor.Request(t.Context(), h.server, kindKeys, nil); !errors.Is(err, peer.ErrNotSent) {
+	if _, err := impostor.Request(t.Context(), h.server, secrets.KindKeys, nil); !errors.Is(err, peer.ErrNotSent) {
 		t.Errorf("a worker certificate with a server's ID: %v", err)
 	}
 	other := w.joinAsWorker()

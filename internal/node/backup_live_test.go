@@ -13,6 +13,8 @@ import (
 
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/archive/restore"
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -20,12 +22,12 @@ import (
 )
 
 // readyWorld starts nodes and waits until they are ready and at the current feature level.
-func readyWorld(t *testing.T, nodes int, change ...func(*Config)) *world {
+func readyWorld(t *testing.T, nodes int, change ...func(*config.Config)) *world {
 	w := newWorld(t, nodes, change...)
 	for _, n := range w.nodes {
 		w.until("the node to be ready", func() bool {
-			ready, _ := n.ready()
-			return ready && n.networkLevel() == messages.FeatureLevel
+			ready, _ := n.status.Ready()
+			return ready && n.model.CachedLevel() == messages.FeatureLevel
 		})
 	}
 	return w
@@ -57,7 +59,7 @@ func (f *interruptedFile) Write(b []byte) (int, error) {
 func TestBackupLogHasWhatWasCreatedWhileBackupsRan(t *testing.T) {
 	n := readyWorld(t, 1).nodes[0]
 	createQueue(t, n, "before")
-	groups, err := see(n, func(view kv.View) int { return n.archiveHeader(view).Groups })
+	groups, err := replica.Read(n.model, func(view kv.View) int { return n.snapshots.ArchiveHeader(view).Groups })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,11 +79,11 @@ func TestBackupLogHasWhatWasCreatedWhileBackupsRan(t *testing.T) {
 	after := positions()
 	full := &interruptedFile{during: func() {
 		createQueue(t, n, "during-backup")
-		if sealed, err = n.Seal(t.Context(), "test", []byte("password")); err != nil {
+		if sealed, err = n.secrets.Seal(t.Context(), "test", []byte("password")); err != nil {
 			t.Fatal(err)
 		}
 	}}
-	if err := n.backup(t.Context(), nil, full); err != nil {
+	if err := n.snapshots.Backup(t.Context(), nil, full); err != nil {
 		t.Fatal(err)
 	}
 	var log bytes.Buffer
@@ -89,7 +91,7 @@ func TestBackupLogHasWhatWasCreatedWhileBackupsRan(t *testing.T) {
 		createQueue(t, n, fmt.Sprint("before-piece-", i))
 		next := positions()
 		piece := &interruptedFile{during: func() { createQueue(t, n, fmt.Sprint("during-piece-", i)) }}
-		if err := errors.Join(n.backup(t.Context(), &messages.BackupRequest{After: after}, piece), archive.AppendPiece(&log, piece.Bytes())); err != nil {
+		if err := errors.Join(n.snapshots.Backup(t.Context(), &messages.BackupRequest{After: after}, piece), archive.AppendPiece(&log, piece.Bytes())); err != nil {
 			t.Fatal(err)
 		}
 		// Without these indexes, a restore would judge by clocks how far the groups are consistent.
@@ -112,23 +114,23 @@ func TestBackupLogHasWhatWasCreatedWhileBackupsRan(t *testing.T) {
 			if err != nil || r.Header.Name != "flow" {
 				t.Fatalf("restored the network %q: %v", r.Header.Name, err)
 			}
-			restored := readyWorld(t, 1, func(c *Config) { c.Data = dir }).nodes[0]
+			restored := readyWorld(t, 1, func(c *config.Config) { c.Data = dir }).nodes[0]
 			for _, queue := range test.want {
-				if found, err := see(restored, func(view kv.View) bool {
+				if found, err := replica.Read(restored.model, func(view kv.View) bool {
 					_, ok := model.Get(view, messages.Kind_KIND_QUEUE, queue)
 					return ok
 				}); !found {
 					t.Errorf("queue %s is missing: %v", queue, err)
 				}
 			}
-			if secret, err := restored.Unseal(t.Context(), "test", sealed); string(secret) != "password" {
+			if secret, err := restored.secrets.Unseal(t.Context(), "test", sealed); string(secret) != "password" {
 				t.Errorf("the secret is %q: %v", secret, err)
 			}
 		})
 	}
 
 	for _, after := range [][]*messages.Position{after[1:], append(slices.Clone(after), after[0]), append(slices.Clone(after[1:]), after[1])} {
-		if err := n.backup(t.Context(), &messages.BackupRequest{After: after}, io.Discard); !errors.Is(err, messages.Invalid) {
+		if err := n.snapshots.Backup(t.Context(), &messages.BackupRequest{After: after}, io.Discard); !errors.Is(err, messages.Invalid) {
 			t.Errorf("a backup after %v returned %v, want a rejection", after, err)
 		}
 	}
@@ -150,7 +152,7 @@ func TestBackupFailsIfAnyPartFails(t *testing.T) {
 	n := readyWorld(t, 1).nodes[0]
 	for writes := 0; ; writes++ {
 		disk := &fullDisk{writes}
-		err := n.backup(t.Context(), nil, disk)
+		err := n.snapshots.Backup(t.Context(), nil, disk)
 		if failed := disk.writes < 0; failed != errors.Is(err, errDiskFull) {
 			t.Errorf("with space for %d writes, the backup returned %v", writes, err)
 		}
@@ -162,10 +164,10 @@ func TestBackupFailsIfAnyPartFails(t *testing.T) {
 
 func TestRemoteCopyHasEntriesThatAreCommittedWhileItIsHeld(t *testing.T) {
 	w := readyWorld(t, 2)
-	if _, err := w.nodes[1].remoteSnapshot(t.Context(), 99, nil); !errors.Is(err, messages.Unavailable) {
+	if _, err := w.nodes[1].snapshots.RemoteSnapshot(t.Context(), 99, nil); !errors.Is(err, messages.Unavailable) {
 		t.Errorf("a copy of a group that no node has: %v", err)
 	}
-	held, err := w.nodes[1].remoteSnapshot(t.Context(), messages.Meta, nil)
+	held, err := w.nodes[1].snapshots.RemoteSnapshot(t.Context(), messages.Meta, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,16 +2,16 @@ package node
 
 import (
 	"context"
-	"log/slog"
 	"net"
-	"path/filepath"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/blobs"
-	"github.com/elasticcode/flow/internal/blob"
-	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/node/host"
+	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/node/shutdown"
+	"github.com/elasticcode/flow/internal/node/snapshots"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/placement"
@@ -20,29 +20,25 @@ import (
 
 const kindHoldBlobs = cluster.FirstFreeKind + 12
 
-// openBlobStore opens a node's blobs. They leave twice the log's reserve free, so that Raft keeps working.
-func openBlobStore(p *place, b boundary, logger *slog.Logger) (*blob.Store, error) {
-	reserve := 2 * int64(b.reserve())
-	return blob.Open(blob.Config{Dir: filepath.Join(p.path, blob.Dir), Room: func() int64 { return int64(b.free()) - reserve }, Logger: logger})
-}
-
 // openBlobs starts a server's blob service.
-func (n *Node) openBlobs(c *closers) error {
-	store, err := openBlobStore(n.place, n.boundary, n.log)
+func (n *Node) openBlobs(c *shutdown.Closers) error {
+	store, err := host.OpenBlobStore(n.place, n.boundary, n.log)
 	if err != nil {
 		return err
 	}
 	layer := n.peers.BlobLayer()
 	n.blobs = blobs.New(blobs.Config{Self: string(n.self.Node), Store: store, Router: n.router, Topology: n.blobTopology, Logger: n.log,
-		OpenBucket: n.boundary.openBucket, Secret: n.Secret,
+		OpenBucket: n.boundary.OpenBucket, Secret: n.secrets.Secret,
 		Leads: func(group messages.GroupID) bool { return n.router.Here().Leads(group) == nil },
-		Dial:  func(node string) (net.Conn, error) { return layer.Dial(raft.ServerAddress(node), snapshotDialTimeout) },
+		Dial: func(node string) (net.Conn, error) {
+			return layer.Dial(raft.ServerAddress(node), snapshots.DialTimeout)
+		},
 		Request: func(ctx context.Context, node string, body []byte) ([]byte, error) {
 			return n.peers.Request(ctx, messages.NodeID(node), kindHoldBlobs, body)
 		}})
 	n.peers.Handle(kindHoldBlobs, n.blobs.HandleHold)
 	n.blobs.Listen(layer)
-	c.add("blobs", func(context.Context) error { n.blobs.Close(); return nil })
+	c.Add("blobs", func(context.Context) error { n.blobs.Close(); return nil })
 	return nil
 }
 
@@ -60,10 +56,10 @@ func (n *Node) blobTopology(ctx context.Context, latest bool) (blobs.Topology, e
 			return blobs.Topology{}, err
 		}
 	}
-	now := n.boundary.now().UnixMicro()
-	return see(n, func(view kv.View) (t blobs.Topology) {
+	now := n.boundary.Now().UnixMicro()
+	return replica.Read(n.model, func(view kv.View) (t blobs.Topology) {
 		for _, o := range model.Servers(view) {
-			alive, short := n.roomAt(messages.NodeID(o.Id))
+			alive, short := n.members.DiskStatus(messages.NodeID(o.Id))
 			t.Servers = append(t.Servers, blobs.Server{ID: o.Id, Name: o.Name, Zone: o.GetNode().Zone, Up: alive || o.Id == string(n.self.Node), Short: short,
 				Dead: o.Status != model.Up && now-o.GetNode().DownSince > placement.DeadAfter, Leaving: o.RequestedStatus == model.Down, Drained: !o.Enabled})
 		}
@@ -80,23 +76,4 @@ func (n *Node) blobTopology(ctx context.Context, latest bool) (blobs.Topology, e
 		}
 		return t
 	})
-}
-
-// openBlobs opens a worker node's cache of blobs.
-func (w *workerNode) openBlobs(c *closers) error {
-	store, err := openBlobStore(w.place, w.world, w.log)
-	if err != nil {
-		return err
-	}
-	w.blobs = &blobs.Client{Store: store, Dial: func(ctx context.Context) (net.Conn, error) {
-		return remoteCluster{w}.openStream(ctx, cluster.StreamBlobs)
-	}}
-	ctx, stop := context.WithCancel(context.Background())
-	c.add("blobs", func(context.Context) error { stop(); return nil })
-	go func() {
-		for ; ctx.Err() == nil; wake.After(ctx, reclaimTimeout) {
-			store.Trim(0)
-		}
-	}()
-	return nil
 }

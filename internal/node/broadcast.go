@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/cluster"
+	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/node/runner"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -35,7 +37,7 @@ func (e broadcaster) serve() {
 
 // requestAll returns the responses of the other nodes, and the names of those that did not respond.
 func (e broadcaster) requestAll(ctx context.Context, ask func(context.Context, messages.NodeID) ([]byte, error)) (answers [][]byte, silent []string) {
-	nodes, _ := see(e.Node, func(v kv.View) []*messages.Object { // fails only during shutdown
+	nodes, _ := replica.Read(e.model, func(v kv.View) []*messages.Object { // fails only during shutdown
 		return slices.DeleteFunc(model.Servers(v), func(o *messages.Object) bool { return o.Id == string(e.self.Node) })
 	})
 	ctx, cancel := context.WithTimeout(ctx, broadcastTimeout)
@@ -61,7 +63,7 @@ func (e broadcaster) Confirm(ctx context.Context) []string {
 		return e.peers.Request(ctx, to, kindConfirm, nil)
 	})
 	if e.api.Guard().Latest(ctx) != nil {
-		silent = append(silent, e.name())
+		silent = append(silent, e.self.Name())
 	}
 	return silent
 }
@@ -82,6 +84,6 @@ func (e broadcaster) CheckClosing(ctx context.Context) ([]*messages.CheckClosing
 // closing returns the clients and variables that depend on this node having no authentication.
 func (e broadcaster) closing() *messages.CheckClosingResponse {
 	answer := e.api.Guard().Visitors()
-	answer.Variables, _ = see(e.Node, e.config.withheld) // fails only during shutdown
+	answer.Variables, _ = replica.Read(e.model, func(view kv.View) []*messages.ClosingNote { return runner.WithheldVariables(e.config, view) }) // fails only during shutdown
 	return answer
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -27,12 +28,12 @@ func (n *Node) openCertificate() (err error) {
 // the fingerprint of the network's certificate authority. It returns "" if the node is unreachable
 // from other machines or has no authentication.
 func (n *Node) loginAt() string {
-	if n.identity == nil || loopback(n.config.Bind) {
+	if n.identity == nil || config.IsLoopback(n.config.Bind) {
 		return ""
 	}
 	if n.certificate != nil {
 		if name := n.certificate.Name(append(slices.Clone(n.config.Hosts), n.config.Advertise)...); name != "" {
-			return "https://" + join(name, n.place.seat.Entry().Port)
+			return "https://" + config.Address(name, n.place.Seat.Entry().Port)
 		}
 	}
 	return "https://" + n.info.GetApiAddress() + "#" + n.identity.Authority().Hash()

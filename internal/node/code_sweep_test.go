@@ -36,7 +36,7 @@ func TestSweepKeepsOnlyTheCodeThatWorkflowsNeed(t *testing.T) {
 
 	group := messages.GroupID(created.Object.GetProcessor().Partition)
 	history := func() (h processor.History) {
-		must(nil, n.replicas.get(group).View(func(view kv.View, _ uint64) error {
+		must(nil, n.replicas.Get(group).View(func(view kv.View, _ uint64) error {
 			h = processor.HistoryOf(view, created.Object.Id)
 			return nil
 		}))
@@ -51,7 +51,7 @@ func TestSweepKeepsOnlyTheCodeThatWorkflowsNeed(t *testing.T) {
 	}
 	sweep := func(want int) {
 		t.Helper()
-		must(nil, n.sweepPartition(ctx, group, n.replicas.get(group)))
+		must(nil, n.newCodeSweeper().SweepPartition(ctx, group, n.replicas.Get(group)))
 		if h := history(); len(h.Archived) != want || len(h.Pinned) != want {
 			t.Fatalf("versions %v are archived and %v are pinned, want %d of each", h.Archived, h.Pinned, want)
 		}

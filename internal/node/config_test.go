@@ -2,51 +2,35 @@ package node
 
 import (
 	"encoding/base64"
-	"os"
-	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
-)
 
-func TestZeroConfigWorks(t *testing.T) {
-	c, err := Config{}.defaults()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c.Bind != "127.0.0.1" || c.Advertise != c.Bind || c.CPUs != runtime.NumCPU() || c.LogStore != "wal" || c.Logger == nil || c.Announce != os.Stdout ||
-		len(c.Watchdog) != 2 || c.Watchdog[1] != "watchdog" {
-		t.Errorf("got %+v", c)
-	}
-	c, err = Config{Bind: "127.0.0.2"}.defaults()
-	if err != nil || c.Advertise != "127.0.0.2" {
-		t.Errorf("advertises %q, %v", c.Advertise, err)
-	}
-}
+	"github.com/elasticcode/flow/internal/node/config"
+)
 
 func TestConfigThatCannotWorkIsRefused(t *testing.T) {
 	for name, x := range map[string]struct {
-		config Config
+		config config.Config
 		says   string
 	}{
-		"cpus":           {Config{CPUs: -1}, "--cpus -1: must be"},
-		"many cpus":      {Config{CPUs: 1 << 20}, "--cpus 1048576: must be"},
-		"port":           {Config{Port: 65534}, "--port 65534: must be 1 to 65533"},
-		"negative port":  {Config{Port: -1}, "--port -1"},
-		"log store":      {Config{LogStore: "paper"}, "--log-store paper: must be bolt or wal"},
-		"expect":         {Config{Expect: -1, Join: []string{"a:1"}}, "--expect -1"},
-		"expect alone":   {Config{Expect: 3}, "--expect 3: requires --join"},
-		"name":           {Config{Name: "a b"}, `--name "a b"`},
-		"name, control":  {Config{Name: "a\x1b[2J"}, "control characters"},
-		"long name":      {Config{Name: strings.Repeat("n", 10_000)}, "--name"},
-		"every address":  {Config{Bind: "0.0.0.0", Access: "open"}, "--bind 0.0.0.0: the address is not loopback"},
-		"outer address":  {Config{Bind: "192.0.2.1", Join: []string{"192.0.2.2:7462"}}, "flowcli node invite"},
-		"empty host":     {Config{Join: []string{":7462"}}, "--join :7462: must be the host:port"},
-		"no port":        {Config{Join: []string{"host"}}, "--join host: must be the host:port"},
-		"key, no base64": {Config{Key: "***"}, "--key: must be 16, 24 or 32 bytes"},
-		"short key":      {Config{Key: base64.StdEncoding.EncodeToString(make([]byte, 15))}, "--key: must be"},
-		"profiles":       {Config{Pprof: "0.0.0.0:6060"}, "--pprof 0.0.0.0:6060: must be a loopback host:port"},
-		"python":         {Config{Python: "python9.99"}, "--python python9.99: no such program"},
+		"cpus":           {config.Config{CPUs: -1}, "--cpus -1: must be"},
+		"many cpus":      {config.Config{CPUs: 1 << 20}, "--cpus 1048576: must be"},
+		"port":           {config.Config{Port: 65534}, "--port 65534: must be 1 to 65533"},
+		"negative port":  {config.Config{Port: -1}, "--port -1"},
+		"log store":      {config.Config{LogStore: "paper"}, "--log-store paper: must be bolt or wal"},
+		"expect":         {config.Config{Expect: -1, Join: []string{"a:1"}}, "--expect -1"},
+		"expect alone":   {config.Config{Expect: 3}, "--expect 3: requires --join"},
+		"name":           {config.Config{Name: "a b"}, `--name "a b"`},
+		"name, control":  {config.Config{Name: "a\x1b[2J"}, "control characters"},
+		"long name":      {config.Config{Name: strings.Repeat("n", 10_000)}, "--name"},
+		"every address":  {config.Config{Bind: "0.0.0.0", Access: "open"}, "--bind 0.0.0.0: the address is not loopback"},
+		"outer address":  {config.Config{Bind: "192.0.2.1", Join: []string{"192.0.2.2:7462"}}, "flowcli node invite"},
+		"empty host":     {config.Config{Join: []string{":7462"}}, "--join :7462: must be the host:port"},
+		"no port":        {config.Config{Join: []string{"host"}}, "--join host: must be the host:port"},
+		"key, no base64": {config.Config{Key: "***"}, "--key: must be 16, 24 or 32 bytes"},
+		"short key":      {config.Config{Key: base64.StdEncoding.EncodeToString(make([]byte, 15))}, "--key: must be"},
+		"profiles":       {config.Config{Pprof: "0.0.0.0:6060"}, "--pprof 0.0.0.0:6060: must be a loopback host:port"},
+		"python":         {config.Config{Python: "python9.99"}, "--python python9.99: no such program"},
 	} {
 		if _, err := New(x.config); err == nil || !strings.Contains(err.Error(), x.says) {
 			t.Errorf("%s: %v, want %q", name, err, x.says)
@@ -55,31 +39,34 @@ func TestConfigThatCannotWorkIsRefused(t *testing.T) {
 }
 
 func TestInsecureAllowsAnyAddress(t *testing.T) {
-	for _, c := range []Config{{Bind: "0.0.0.0", Insecure: true}, {Bind: "localhost"}, {Bind: "::1"}, {Key: base64.StdEncoding.EncodeToString(make([]byte, 32))}} {
+	for _, c := range []config.Config{{Bind: "0.0.0.0", Insecure: true}, {Bind: "localhost"}, {Bind: "::1"}, {Key: base64.StdEncoding.EncodeToString(make([]byte, 32))}} {
 		if _, err := New(c); err != nil {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }
 
-func TestDataHome(t *testing.T) {
-	dir := t.TempDir()
-	t.Setenv("XDG_DATA_HOME", dir)
-	if got, err := dataHome(); err != nil || got != filepath.Join(dir, "elasticflow") {
-		t.Errorf("got %s, %v", got, err)
-	}
-	t.Setenv("XDG_DATA_HOME", "")
-	t.Setenv("HOME", dir)
-	if got, err := dataHome(); err != nil || got != filepath.Join(dir, ".local", "share", "elasticflow") {
-		t.Errorf("got %s, %v", got, err)
+func TestFlagsThatARoleCannotUseAreRejected(t *testing.T) {
+	servers := []string{"127.0.0.1:7462"}
+	for want, c := range map[string]config.Config{
+		"must be all, server or worker": {Role: "client"},
+		"requires --role worker":        {JoinToken: "token"},
+		"does not run functions":        {Role: "server", CPUs: 2},
+		"requires --join ":              {Role: "worker"},
+		"must not have the network":     {Role: "worker", Join: servers, Secret: "file"},
+		"an invitation would give it":   {Role: "worker", Join: []string{"flow1AAAA"}},
+		"cannot bootstrap":              {Role: "worker", Join: servers, Expect: 3},
+		"requires --join-token":         {Role: "worker", Join: servers, Bind: "0.0.0.0"},
+		"must be the host:port":         {Role: "worker", Join: []string{"127.0.0.1:http"}},
+	} {
+		if _, err := New(c); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
 	}
 }
 
-func TestIPv6AddressesGetBrackets(t *testing.T) {
-	for _, bind := range []string{"::1", "[::1]"} {
-		c, err := Config{Bind: bind}.defaults()
-		if err != nil || join(c.Bind, 7460) != "[::1]:7460" || join(c.Advertise, 7461) != "[::1]:7461" {
-			t.Errorf("--bind %s: listens at %s, advertises %s, %v", bind, join(c.Bind, 7460), join(c.Advertise, 7461), err)
-		}
+func TestJoinTokenInPlaceOfItsFileIsNotRepeated(t *testing.T) {
+	if _, err := (config.Config{JoinToken: tokenText}).ReadJoinToken(); err == nil || strings.Contains(err.Error(), tokenText) || !strings.Contains(err.Error(), "path of a file") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -6,28 +6,12 @@ import (
 	"errors"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/messages"
 )
-
-// TestConnectionsLeaveFilesToTheNode: of 512 files 256 are for clients.
-func TestConnectionsLeaveFilesToTheNode(t *testing.T) {
-	var files syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = syscall.Setrlimit(syscall.RLIMIT_NOFILE, &files) }()
-	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 512, Max: files.Max}); err != nil {
-		t.Fatal(err)
-	}
-	if n := connections(); n != 256 {
-		t.Errorf("%d connections", n)
-	}
-}
 
 // TestClientsTakeTurnsWhereThereIsRoomForOne: each finds its connection closed, and makes another
 // without a word, be it of HTTP/1.1 or, for what is large, of HTTP/2.

@@ -64,7 +64,7 @@ func TestNetworkBacksItselfUpUntilAStandbyIsPromoted(t *testing.T) {
 		now := time.Now().UnixMicro()
 		for _, n := range b.nodes {
 			b.until("the backup to be "+state, func() bool {
-				s := n.backupStatus(ctx)
+				s := n.continuous.Status(ctx)
 				return s.GetState() == state && (state != messages.BackupCurrent || s.Position >= now)
 			})
 		}
@@ -94,7 +94,7 @@ func TestNetworkBacksItselfUpUntilAStandbyIsPromoted(t *testing.T) {
 		t.Errorf("the old network reports %v: %v", info, err)
 	}
 	for i, n := range b.nodes {
-		b.until("the node not to be ready", func() bool { ready, _ := n.ready(); return !ready && n.replacedBy() == promoted.Network })
+		b.until("the node not to be ready", func() bool { ready, _ := n.status.Ready(); return !ready && n.model.ReplacedBy() == promoted.Network })
 		for method, request := range map[string]string{"Run": `{"socket": "echo", "data": "1"}`, "Submit": `{"socket": "echo", "data": "1"}`, "Publish": `{"queue": "first", "data": "1"}`} {
 			response, err := http.Post("http://"+b.addresses[i]+"/flow.v1.Tasks/"+method, "application/json", strings.NewReader(request))
 			b.must(err)
@@ -114,7 +114,7 @@ func TestNetworkBacksItselfUpUntilAStandbyIsPromoted(t *testing.T) {
 	b.must(err)
 
 	successor := startOn(t, dir, "first")
-	if s := successor.nodes[0].backupStatus(ctx); s.GetState() != messages.BackupHeld || successor.nodes[0].archiver.Load() != nil {
+	if s := successor.nodes[0].continuous.Status(ctx); s.GetState() != messages.BackupHeld || successor.nodes[0].continuous.Writer.Load() != nil {
 		t.Errorf("the paused successor reports %v", s)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/elasticcode/flow/internal/archive/bucket"
 	"github.com/elasticcode/flow/internal/archive/restore"
 	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -58,7 +59,7 @@ func runHealthDrill(t *testing.T, seed uint64) {
 	// live runs a network with its share of the faults. Its node stops with the subtest.
 	live := func(name string, start, end func()) {
 		if !t.Run(name, func(t *testing.T) {
-			d.world = readyWorld(t, 1, func(c *Config) { c.Data = data })
+			d.world = readyWorld(t, 1, func(c *config.Config) { c.Data = data })
 			start()
 			for _, c := range d.calls {
 				_, err := d.client.GetCall(t.Context(), c.id, false)
@@ -155,7 +156,7 @@ func (d *healthDrill) addBlob() [32]byte {
 	return blake3.Sum256(data)
 }
 
-func (d *healthDrill) address() string { return d.prefix + "/" + d.nodes[0].network() }
+func (d *healthDrill) address() string { return d.prefix + "/" + d.nodes[0].self.Network() }
 
 func (d *healthDrill) at(address string) restore.Remote {
 	return restore.Remote{Store: d.open(address), Keys: d.keys}

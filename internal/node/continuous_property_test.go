@@ -83,7 +83,7 @@ func (d *backupDrill) work(calls int) {
 // move can return to an earlier address of the same network.
 func (d *backupDrill) move() {
 	d.writer.Leave(d.t.Context(), time.Now(), true)
-	d.prefix = fmt.Sprint(d.nodes[0].network(), "-", d.random.IntN(2))
+	d.prefix = fmt.Sprint(d.nodes[0].self.Network(), "-", d.random.IntN(2))
 	d.t.Log("moved to", d.prefix)
 	d.resetWriter()
 	if d.random.IntN(2) == 0 {
@@ -107,7 +107,7 @@ func (d *backupDrill) emptyBucket() { d.remove("") }
 
 func (d *backupDrill) deleteObjects() {
 	choices := []string{"/base/", "/log/"}
-	if keys := d.store.Keys(d.prefix + "/" + d.nodes[0].network()); len(keys) > 0 {
+	if keys := d.store.Keys(d.prefix + "/" + d.nodes[0].self.Network()); len(keys) > 0 {
 		choices = append(choices, keys[len(keys)-1], keys[d.random.IntN(len(keys))])
 	}
 	d.remove(choices[d.random.IntN(len(choices))])
@@ -122,7 +122,7 @@ func (d *backupDrill) remove(containing string) {
 // flakyRemote drops up to two downloads.
 func (d *backupDrill) flakyRemote() restore.Remote {
 	d.store.CutDownloads(d.random.IntN(3))
-	return restore.Remote{Store: d.open(d.prefix + "/" + d.nodes[0].network()), Keys: d.keys}
+	return restore.Remote{Store: d.open(d.prefix + "/" + d.nodes[0].self.Network()), Keys: d.keys}
 }
 
 // before returns the calls that were acknowledged before a time.

@@ -26,6 +26,8 @@ import (
 	"github.com/elasticcode/flow/internal/blob"
 	"github.com/elasticcode/flow/internal/blob/s3store"
 	"github.com/elasticcode/flow/internal/blob/s3store/s3test"
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -79,18 +81,18 @@ func (b *backedUp) newWriter() *continuous.Writer {
 	n := b.nodes[0]
 	recipients, err := bucket.ParseRecipients([]string{b.key.Recipient().String()})
 	b.must(err)
-	to := continuous.Destination{Folder: bucket.FolderOf(b.open(b.prefix), n.network()), Recipients: recipients, Keep: 30 * time.Hour}
+	to := continuous.Destination{Folder: bucket.FolderOf(b.open(b.prefix), n.self.Network()), Recipients: recipients, Keep: 30 * time.Hour}
 	return continuous.New(continuous.Config{Now: b.now, Logger: n.log,
 		Destination: func(context.Context) (continuous.Destination, error) { return to, nil },
 		Record:      func(_ context.Context, s *messages.BackupStatus) error { b.recorded = s; return nil },
 		Source: func(ctx context.Context) (backup.Source, error) {
-			source, err := n.backupSource(ctx)
+			source, err := n.snapshots.BackupSource(ctx)
 			source.Header.Began = b.now().UnixMicro()
 			source.Snapshot = func(ctx context.Context, id messages.GroupID, after []uint64) (backup.Snapshot, error) {
 				if len(after) > 0 && b.logsCut.Swap(false) {
 					return nil, messages.Errorf(messages.Gone, "test", "", "the log was cut")
 				}
-				return n.snapshotOf(ctx, id, after)
+				return n.snapshots.Snapshot(ctx, id, after)
 			}
 			return source, err
 		}}, b.recorded)
@@ -143,8 +145,8 @@ func (b *backedUp) restores(at time.Time, queues ...string) (restore.Restored, *
 // startOn starts a node on a restored directory, and checks that it has exactly the given queues.
 func startOn(t *testing.T, dir string, queues ...string) *world {
 	t.Helper()
-	w := readyWorld(t, 1, func(c *Config) { c.Data = dir })
-	have, err := see(w.nodes[0], func(view kv.View) (names []string) {
+	w := readyWorld(t, 1, func(c *config.Config) { c.Data = dir })
+	have, err := replica.Read(w.nodes[0].model, func(view kv.View) (names []string) {
 		all, _ := model.List(view, messages.Kind_KIND_QUEUE, model.Filter{}, "", 0)
 		for _, o := range all {
 			names = append(names, o.Name)
@@ -374,7 +376,7 @@ func TestStandbySurvivesRestartsAndAddedPartitions(t *testing.T) {
 			Object: &messages.Object{Spec: &messages.Object_Network{Network: &messages.Network{RequestedPartitions: 5}}}})
 		b.must(err)
 		b.until("the partitions to be backed up", func() bool {
-			h, err := b.nodes[0].latestHeader(ctx)
+			h, err := b.nodes[0].snapshots.LatestHeader(ctx)
 			return err == nil && h.Groups == 6 && b.step().State == messages.BackupCurrent
 		})
 		b.add("second")

@@ -37,7 +37,7 @@ func TestBackupOnSeaweedFSWithVersioning(t *testing.T) {
 	address := "s3://KEY@" + server.Address() + "/backups/flow?tls=false"
 	store, err := s3store.OpenArchive(ctx, address, new(sinktest.Password))
 	b.must(err)
-	remote, folder := restore.Remote{Store: store, Keys: bucket.Identities{b.key}}, bucket.FolderOf(store, b.nodes[0].network())
+	remote, folder := restore.Remote{Store: store, Keys: bucket.Identities{b.key}}, bucket.FolderOf(store, b.nodes[0].self.Network())
 
 	// These keys push the real blob beyond the first page of a listing.
 	const page = 1000
@@ -52,7 +52,7 @@ func TestBackupOnSeaweedFSWithVersioning(t *testing.T) {
 		createQueue(t, b.nodes[0], queue)
 		now := time.Now().UnixMicro()
 		b.until("the backup to have "+queue, func() bool {
-			s := b.nodes[0].backupStatus(ctx)
+			s := b.nodes[0].continuous.Status(ctx)
 			return s.GetState() == messages.BackupCurrent && s.Position >= now
 		})
 		if s, err := b.follow(remote, dir); err != nil || s.Waiting || s.Stale != "" {
@@ -62,13 +62,13 @@ func TestBackupOnSeaweedFSWithVersioning(t *testing.T) {
 	add("a")
 	add("b")
 	add("c")
-	if v, err := remote.Verify(ctx, nil); err != nil || v.Stale != "" || b.nodes[0].backupStatus(ctx).GapFrom > 0 {
-		t.Fatalf("verification returned %+v, %v; the status is %v", v, err, b.nodes[0].backupStatus(ctx))
+	if v, err := remote.Verify(ctx, nil); err != nil || v.Stale != "" || b.nodes[0].continuous.Status(ctx).GapFrom > 0 {
+		t.Fatalf("verification returned %+v, %v; the status is %v", v, err, b.nodes[0].continuous.Status(ctx))
 	}
 
 	// With versioning, a deletion leaves a marker, over which the writer must create the next object.
 	b.until("the writer to miss its last object", func() bool {
-		if b.nodes[0].backupStatus(ctx).GapFrom > 0 {
+		if b.nodes[0].continuous.Status(ctx).GapFrom > 0 {
 			return true
 		}
 		next, _, err := folder.End(ctx)
@@ -76,12 +76,12 @@ func TestBackupOnSeaweedFSWithVersioning(t *testing.T) {
 		b.must(folder.Delete(ctx, folder.LogKey(next-1)))
 		return false
 	})
-	b.until("a new base backup", func() bool { return b.nodes[0].backupStatus(ctx).GapUntil > 0 })
+	b.until("a new base backup", func() bool { return b.nodes[0].continuous.Status(ctx).GapUntil > 0 })
 	add("d")
 
 	promoted, err := b.promote(remote, restore.Options{Dir: dir})
 	b.must(err)
-	b.until("the network to find the claim", func() bool { return b.nodes[0].replacedBy() == promoted.Network })
+	b.until("the network to find the claim", func() bool { return b.nodes[0].model.ReplacedBy() == promoted.Network })
 	if _, kept := folder.KeptClaim(ctx, folder.Name()); !kept || len(promoted.Warnings) > 0 {
 		t.Errorf("the claim was kept: %t; the promotion warns %q", kept, promoted.Warnings)
 	}

@@ -1,11 +1,15 @@
 package node
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/elasticcode/flow/internal/node/config"
+)
 
 // TestAPeerMayComeBeforeTheNodeIsOpen: others connect again at once to a node that was
 // killed, while it opens one thing after the other.
 func TestAPeerMayComeBeforeTheNodeIsOpen(t *testing.T) {
-	n, err := New(Config{Data: t.TempDir(), CPUs: 1})
+	n, err := New(config.Config{Data: t.TempDir(), CPUs: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

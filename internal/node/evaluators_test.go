@@ -5,15 +5,16 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
 )
 
 // twoConnections returns a network at a feature level whose sockets web1 and web2 are in partitions 1 and 2.
 func twoConnections(t *testing.T, level uint32) *world {
-	w := newWorld(t, 1, func(c *Config) { c.FeatureLevel = fmt.Sprint(level) })
+	w := newWorld(t, 1, func(c *config.Config) { c.FeatureLevel = fmt.Sprint(level) })
 	w.until("the node to be ready", func() bool {
-		ready, _ := w.nodes[0].ready()
-		return ready && w.nodes[0].networkLevel() == level
+		ready, _ := w.nodes[0].status.Ready()
+		return ready && w.nodes[0].model.CachedLevel() == level
 	})
 	url, _ := pathServer(t)
 	for partition := uint32(1); partition <= 2; partition++ {

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 	"github.com/elasticcode/flow/messages/tree"
@@ -256,7 +257,7 @@ pipeline:
 }
 
 func TestOnlyConnectionsOfAdminsReachTheNodesMachine(t *testing.T) {
-	w := readyWorld(t, 1, withAuthentication, func(c *Config) { c.Isolation = "none" })
+	w := readyWorld(t, 1, withAuthentication, func(c *config.Config) { c.Isolation = "none" })
 	url, _ := pathServer(t)
 	w.create(&messages.Object{Name: "ada", Kind: messages.Kind_KIND_USER, Spec: &messages.Object_User{User: &messages.User{Service: true,
 		Privileges: []string{"ADD_PROCESSOR", "ADD_QUEUE", "ADD_SOCKET", "RUN_TASK trusted"}}}})

@@ -10,25 +10,15 @@ import (
 	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/internal/connectors/broker"
 	"github.com/elasticcode/flow/internal/connectors/ingest"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 
-// sourceReader runs a partition's sources while this node leads the partition.
-type sourceReader struct {
-	leaderTask
-	runner *ingest.Runner
-}
-
-func newSourceReader(n *Node, rep *replica) *sourceReader {
-	r := ingest.NewRunner(sourceNetwork{n, rep}, rep.ID(), n.log.With("partition", rep.ID()))
-	return &sourceReader{leaderTask{node: n, run: r.Run}, r}
-}
-
-func (r *sourceReader) reports(view kv.View) (all []*messages.SourceReport) {
-	for _, s := range r.runner.Statuses(view) {
-		s.Report.Node = r.node.name()
+func sourceReports(rep *replica.Replica, view kv.View, node string) (all []*messages.SourceReport) {
+	for _, s := range rep.Sources.Statuses(view) {
+		s.Report.Node = node
 		all = append(all, s.Report)
 	}
 	return all
@@ -37,14 +27,14 @@ func (r *sourceReader) reports(view kv.View) (all []*messages.SourceReport) {
 // sourceNetwork adapts a node and one of its replicas for package ingest.
 type sourceNetwork struct {
 	node *Node
-	rep  *replica
+	rep  *replica.Replica
 }
 
 func (s sourceNetwork) Model(read func(kv.View)) error {
-	return localModel{s.node}.View(s.node.stopping, func(view kv.View, _ uint64) error { read(view); return nil })
+	return s.node.model.View(s.node.stopping, func(view kv.View, _ uint64) error { read(view); return nil })
 }
 
-func (s sourceNetwork) Changed() <-chan struct{} { return localModel{s.node}.Changed() }
+func (s sourceNetwork) Changed() <-chan struct{} { return s.node.model.Changed() }
 
 func (s sourceNetwork) State(read func(kv.View)) error {
 	return s.rep.View(func(view kv.View, _ uint64) error { read(view); return nil })
@@ -70,7 +60,7 @@ func (s sourceNetwork) Connection(ctx context.Context, name string) (broker.Sett
 }
 
 func (s sourceNetwork) Subscribe(ctx context.Context, settings broker.Settings, to broker.Subscription) (broker.Reader, error) {
-	return s.node.boundary.brokers.Subscribe(ctx, settings, to)
+	return s.node.boundary.Brokers.Subscribe(ctx, settings, to)
 }
 
 func (sourceNetwork) Socket(view kv.View, name string) ingest.Socket {
@@ -92,10 +82,10 @@ func (s sourceSocket) IsMethod() bool { return s.Lane() != s.ID }
 
 // connection returns the settings of a connection, with the values of its secrets.
 func (n *Node) connection(ctx context.Context, name string) (broker.Settings, error) {
-	if n.boundary.brokers == nil {
+	if n.boundary.Brokers == nil {
 		return broker.Settings{}, errors.New("this node cannot connect to brokers")
 	}
-	o, err := see(n, func(view kv.View) *messages.Object {
+	o, err := replica.Read(n.model, func(view kv.View) *messages.Object {
 		o, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, name)
 		return o
 	})
@@ -106,7 +96,7 @@ func (n *Node) connection(ctx context.Context, name string) (broker.Settings, er
 		return broker.Settings{}, fmt.Errorf("connection %s does not exist", name)
 	}
 	p := o.GetProcessor()
-	variables, err := n.variables(ctx, p.Secrets)
+	variables, err := n.secrets.Variables(ctx, p.Secrets)
 	if err != nil {
 		return broker.Settings{}, err
 	}
@@ -117,21 +107,4 @@ func (n *Node) connection(ctx context.Context, name string) (broker.Settings, er
 		}
 	}
 	return broker.Settings{Type: model.ConnectionType(o), Variables: variables, Restricted: p.Apart}, nil
-}
-
-// ofSources reports the sources of a partition that this node leads.
-func (f *nodeFigures) ofSources(to scrape, r *replica) {
-	_ = r.View(func(view kv.View, _ uint64) error { // an unreadable replica reports nothing
-		for _, s := range r.reader.runner.Statuses(view) {
-			if s.Report.Lag != nil {
-				to.put(f.sourceLag, float64(*s.Report.Lag), s.Name)
-			}
-			to.flag(f.sourceFailing, s.Stuck, s.Name)
-			c := s.Report.Counts
-			for outcome, n := range map[string]int64{"call": c.Calls, "dead_letter": c.DeadLetters, "duplicate": c.Duplicates, "possible_duplicate": c.PossibleDuplicates, "missed": c.Missed} {
-				to.put(f.sourceMessages, float64(n), s.Name, outcome)
-			}
-		}
-		return nil
-	})
 }

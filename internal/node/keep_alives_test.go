@@ -26,14 +26,14 @@ func TestKeepAlivesOfAServerWithoutAReplicaReachAllReplicas(t *testing.T) {
 		}
 	}
 	w.until("a keep-alive to reach three replicas", func() bool {
-		i := slices.IndexFunc(w.nodes, func(n *Node) bool { return n.replicas.get(partition) == nil })
+		i := slices.IndexFunc(w.nodes, func(n *Node) bool { return n.replicas.Get(partition) == nil })
 		if i < 0 {
 			return false
 		}
 		sender := w.nodes[i]
 		to, _ := sender.keepAliveAddress(partition)
 		sender.system.Tell(actor.NewPID(string(to), "listener"), &messages.KeepAlive{})
-		holders := sender.holders(partition)
+		holders := sender.members.Holders(partition)
 		return len(holders) == 3 && !slices.ContainsFunc(holders, func(id messages.NodeID) bool { _, ok := reached.Load(id); return !ok })
 	})
 }

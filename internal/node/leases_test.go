@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/internal/blob"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -297,7 +298,7 @@ func (l *lessee) api(method, path, body string) int {
 
 func (w *world) update(o *messages.Object, field string) {
 	w.t.Helper()
-	if err := w.nodes[0].record(w.t.Context(), &messages.Update{Kind: o.Kind, Name: o.Name, Object: o, Fields: []string{field}}); err != nil {
+	if err := replica.Record(w.t.Context(), w.nodes[0].router, &messages.Update{Kind: o.Kind, Name: o.Name, Object: o, Fields: []string{field}}); err != nil {
 		w.t.Fatal(err)
 	}
 }

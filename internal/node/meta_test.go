@@ -11,7 +11,7 @@ import (
 func TestChangeIsAnnouncedBeforeItIsAcknowledged(t *testing.T) {
 	n := readyWorld(t, 1).nodes[0]
 	for i := range 200 {
-		changed := localModel{n}.Changed()
+		changed := n.model.Changed()
 		createQueue(t, n, fmt.Sprint("q", i))
 		if !wake.Closed(changed) {
 			t.Fatalf("change %d was acknowledged first", i)

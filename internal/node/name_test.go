@@ -5,13 +5,14 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
 )
 
 // TestNodesOfOneHostGetNamesOfTheirOwn: nobody chose any, and each has a data directory of
 // its own.
 func TestNodesOfOneHostGetNamesOfTheirOwn(t *testing.T) {
-	w := newWorld(t, 3, func(c *Config) { c.Name = "" })
+	w := newWorld(t, 3, func(c *config.Config) { c.Name = "" })
 	host, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
@@ -29,8 +30,8 @@ func TestNodesOfOneHostGetNamesOfTheirOwn(t *testing.T) {
 	w.until("each to know its name, and to keep it", func() bool {
 		var names []string
 		for _, n := range w.nodes {
-			if n.name() == n.place.directory.Identity().Name {
-				names = append(names, n.name())
+			if n.self.Name() == n.place.Directory.Identity().Name {
+				names = append(names, n.self.Name())
 			}
 		}
 		slices.Sort(names)

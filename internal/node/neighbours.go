@@ -2,24 +2,14 @@ package node
 
 import (
 	"context"
-	"errors"
 	"net"
 	"os"
 	"slices"
 	"time"
 
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/state/model"
 )
-
-// joinsNeighbour reports whether --join names the local node with the given gossip address. All
-// loopback names are treated as equal.
-func (c Config) joinsNeighbour(gossip string) bool {
-	host, port, err := net.SplitHostPort(gossip)
-	return err == nil && slices.ContainsFunc(c.Join, func(address string) bool {
-		h, p, err := net.SplitHostPort(address)
-		return err == nil && p == port && (h == host || loopback(h) && loopback(host))
-	})
-}
 
 // neighbourTimeout is how long a node that needs a secret waits for a local node that was started at
 // the same time.
@@ -30,9 +20,9 @@ const neighbourTimeout = 10 * time.Second
 func (n *Node) awaitNeighbour() (path string, others bool, err error) {
 	elsewhere := func(address string) bool {
 		host, _, err := net.SplitHostPort(address)
-		return err != nil || !loopback(host)
+		return err != nil || !config.IsLoopback(host)
 	}
-	wait := n.config.Access == model.Closed && n.config.Expect == 0 && n.network() == "" &&
+	wait := n.config.Access == model.Closed && n.config.Expect == 0 && n.self.Network() == "" &&
 		len(n.config.Join) > 0 && !slices.ContainsFunc(n.config.Join, elsewhere)
 	for until := time.Now().Add(neighbourTimeout); ; {
 		path, others, err = n.neighbourSecret()
@@ -57,13 +47,13 @@ func (n *Node) neighbourSecret() (path string, others bool, err error) {
 	if n.config.Data != "" && len(n.config.Join) == 0 {
 		return "", false, nil
 	}
-	all, err := n.place.seat.Neighbours()
+	all, err := n.place.Seat.Neighbours()
 	if err != nil {
 		return "", false, err
 	}
 	for _, o := range all {
 		switch {
-		case len(n.config.Join) > 0 && !n.config.joinsNeighbour(o.Gossip), len(n.config.Join) == 0 && o.Slot < 0:
+		case len(n.config.Join) > 0 && !n.config.JoinsNeighbour(o.Gossip), len(n.config.Join) == 0 && o.Slot < 0:
 		case o.Secret != "":
 			return o.Secret, false, nil
 		default:
@@ -73,13 +63,9 @@ func (n *Node) neighbourSecret() (path string, others bool, err error) {
 	return "", others, nil
 }
 
-// ErrRestart means that the node must restart. The closed network that it is joining was bootstrapped
-// on this machine after the node looked for its secret, and the secret now exists.
-var ErrRestart = errors.New("the network requires authentication, so this node will restart automatically and join with the network's secret")
-
 // shouldRestart reports whether a node that was denied entry should restart with the secret.
 func (n *Node) shouldRestart() bool {
-	if n.identity != nil || n.network() != "" {
+	if n.identity != nil || n.self.Network() != "" {
 		return false
 	}
 	path, _, err := n.neighbourSecret()

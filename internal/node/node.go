@@ -1,3 +1,6 @@
+// Package node opens the parts of a server, connects them and closes them. It also has the adapters
+// between those parts. Background loops belong in package controller, and the node with the role
+// worker is in package workernode.
 package node
 
 import (
@@ -6,11 +9,11 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"os/user"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/actors/agent"
@@ -18,67 +21,80 @@ import (
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/cluster/gossip"
-	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/rollback"
 	"github.com/elasticcode/flow/cluster/rotation"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/api"
-	"github.com/elasticcode/flow/internal/archive/continuous"
+	"github.com/elasticcode/flow/internal/node/actorlink"
+	"github.com/elasticcode/flow/internal/node/codestore"
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/eventlog"
+	"github.com/elasticcode/flow/internal/node/host"
+	"github.com/elasticcode/flow/internal/node/membership"
+	"github.com/elasticcode/flow/internal/node/metrics"
+	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/node/runner"
+	"github.com/elasticcode/flow/internal/node/secrets"
+	"github.com/elasticcode/flow/internal/node/shutdown"
+	"github.com/elasticcode/flow/internal/node/snapshots"
+	"github.com/elasticcode/flow/internal/node/status"
+	"github.com/elasticcode/flow/internal/node/traces"
+	"github.com/elasticcode/flow/internal/node/workernode"
+	"github.com/elasticcode/flow/internal/node/workerservice"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )
 
 // Node is one machine of a network.
 type Node struct {
-	config    Config
+	config    config.Config
 	log       *slog.Logger
 	peerNames eventlog.Names // for the log
-	place     *place
-	self      identity.Identity      // as it was when the node started: network() has the network
-	called    atomic.Pointer[string] // what the node is called now
-	info      *messages.NodeInfo     // what it said of itself when it started
-	boundary  boundary
+	place     *host.Place
+	self      *membership.Self
+	info      *messages.NodeInfo // what it said of itself when it started
+	boundary  host.Boundary
 
-	isolation string      // what the node does about functions that are to be kept apart, as the model has it
-	apart     atomic.Bool // the network keeps code apart from the nodes that is not from an admin, as this node's model has it
+	isolation string // what the node does about functions that are to be kept apart, as the model has it
 
 	identity    *trust.Identity       // that follows from the network's secret; nil: it has none
 	certificate *trust.OwnCertificate // nil: the operator has brought none
 	keys        *trust.Keys           // of secrets
 	rotator     *rotation.Rotator
 
-	peers    *peer.Transport
-	copies   raft.StreamLayer // where others ask for copies of groups
-	gossip   *gossip.Membership
-	store    *raftstore.Store
-	replicas *replicas
-	changes  *changes
-	router   *cluster.Router
-	blobs    *blobs.Service
-	loops    atomic.Pointer[loops]    // nil until the node belongs to a network
-	met      atomic.Pointer[[]string] // gossip addresses of the other nodes, as the model had them last
-	system   *actors.System
-	agent    *agent.Agent
-	code     codeRuntime
-	api      *api.API
-	metrics  *metrics
-	demand   *demandLoop
-	rollback *rollback.Guard
-	archiver atomic.Pointer[continuous.Writer] // nil unless this node writes the continuous backup
-	replaced atomic.Pointer[replacement]
-	trouble  atomic.Pointer[string] // why this node must not lead; nil or empty: it may
+	peers     *peer.Transport
+	gossip    *gossip.Membership
+	store     *raftstore.Store
+	replicas  *replica.Set
+	model     *replica.Model
+	members   *membership.View
+	secrets   *secrets.Keyring
+	snapshots *snapshots.Service
+	codeStore *codestore.Store
+	status    *status.Reporter
+	router    *cluster.Router
+	blobs     *blobs.Service
+	loops     atomic.Pointer[loops] // nil until the node belongs to a network
+	system    *actors.System
+	agent     *agent.Agent
+	code      runner.Runtime
+	api       *api.API
+	metrics   *metrics.Server
+	rollback  *rollback.Guard
 
-	workerService *workerService // set before the API serves
+	demand     *controller.Demand
+	accessMode *controller.AccessMode
+	stalls     *controller.StallWatcher
+	continuous *controller.ContinuousBackup
 
-	disk        diskCondition
+	workerService *workerservice.Service // set before the API serves
+
+	disk        controller.DiskCondition
 	disconnects []func() error // close the sockets of peers and gossip; each can be called twice
 
-	paused    atomic.Bool // the network is, as this node's model has it
-	level     uint32      // the highest feature level that this node supports
-	seenLevel atomic.Pointer[seenLevel]
-	toldLevel uint32 // the network's feature level, as the others were told; followModel alone uses it
+	level uint32 // the highest feature level that this node supports
 
 	stopping context.Context         // ends when the node stops
 	fail     context.CancelCauseFunc // ends it, with why
@@ -86,45 +102,41 @@ type Node struct {
 }
 
 // New checks the configuration. Nothing is touched before Run.
-func New(config Config) (*Node, error) {
-	c, err := config.defaults()
+func New(given config.Config) (*Node, error) {
+	c, err := given.WithDefaults()
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{config: c, log: c.Logger, changes: newChanges(), metrics: newMetrics(), demand: newDemandLoop()}
-	n.metrics.registry.MustRegister(newNodeFigures(n), newDemandFigures(n))
-	if n.level, err = c.featureLevel(); err != nil {
+	n := &Node{config: c, log: c.Logger, metrics: metrics.New()}
+	if n.level, err = c.SupportedLevel(); err != nil {
 		return nil, err
 	}
-	n.disk.changed = make(chan struct{}, 1)
-	n.replicas = &replicas{node: n, open: map[messages.GroupID]*replica{}}
+	n.disk.Changed = make(chan struct{}, 1)
+	n.replicas = replica.NewSet()
+	n.model = replica.NewModel(n.replicas)
 	return n, nil
 }
-
-// leaveLimit bounds a clean stop beyond the grace that running calls have:
-// workers are reaped, leaderships are handed over, the state is written.
-const leaveLimit = 15 * time.Second
 
 // Run is the life of the node: it ends with ctx, or with an error that the node
 // cannot live with.
 func (n *Node) Run(ctx context.Context) (err error) {
-	if n.config.isWorker() {
-		return runWorkerNode(ctx, n.config, n.level)
+	if n.config.IsWorker() {
+		return workernode.Run(ctx, n.config, n.level)
 	}
 	n.stopping, n.fail = context.WithCancelCause(ctx)
 	defer n.fail(nil)
-	var closers closers
+	var closers shutdown.Closers
 	var overdue *time.Timer
 	defer func() {
-		err = errors.Join(err, closers.close(n.config.Grace+leaveLimit))
+		err = errors.Join(err, closers.Close(n.config.Grace+shutdown.Timeout))
 		if overdue != nil {
 			overdue.Stop()
 		}
 		if err == nil {
-			err = n.replicas.failure()
+			err = replicaOpener{n}.failure()
 		}
-		if n.place != nil && n.place.used {
-			n.say("stopped")
+		if n.place != nil && n.place.Used {
+			n.self.Printf("stopped")
 		}
 	}()
 
@@ -134,25 +146,25 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	if err := n.profiles(&closers); err != nil {
 		return fmt.Errorf("cannot serve pprof profiles: %w; choose another --pprof address", err)
 	}
-	listener, err := n.boundary.listen(join(n.config.Bind, n.place.seat.Entry().Port))
+	listener, err := n.boundary.Listen(config.Address(n.config.Bind, n.place.Seat.Entry().Port))
 	if err != nil {
 		return fmt.Errorf("cannot serve the API: %w; choose another --port", err)
 	}
 	listener = n.front(listener)
-	n.place.used = true
+	n.place.Used = true
 	served := make(chan error, 1)
 	serving, stopServing := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopServing()
 	go func() { served <- n.api.Serve(serving, listener, n.log) }()
-	n.say("API on %s, peers on %s, gossip on %s, data in %s",
-		n.url(), n.info.GetPeerAddress(), n.info.GetGossipAddress(), n.place.path)
+	n.self.Printf("API on %s, peers on %s, gossip on %s, data in %s",
+		n.url(), n.info.GetPeerAddress(), n.info.GetGossipAddress(), n.place.Path)
 
 	if err := n.enterNetwork(); err == nil {
 		n.live()
 		<-n.stopping.Done()
 	} else if ctx.Err() == nil {
 		if n.shouldRestart() {
-			err = ErrRestart
+			err = shutdown.ErrRestart
 		}
 		n.fail(err)
 	}
@@ -169,158 +181,196 @@ func (n *Node) Run(ctx context.Context) (err error) {
 
 // open takes hold of everything that the node needs, in the order in which one
 // thing needs another; closers end them the other way round.
-func (n *Node) open(c *closers) (err error) {
-	if n.place, err = enter(n.stopping, n.config); err != nil {
+func (n *Node) open(c *shutdown.Closers) (err error) {
+	if n.place, err = host.OpenPlace(n.stopping, n.config); err != nil {
 		return err
 	}
-	c.add("place", func(context.Context) error { return n.place.end() })
-	n.self = n.place.directory.Identity()
-	n.called.Store(&n.self.Name)
-	n.log = slog.New(n.peerNames.Wrap(n.log.Handler())).With("node", n.name())
-	met := n.place.directory.Peers()
-	n.met.Store(&met)
-	if n.boundary, err = openWorld(n.config, n.place, n.log); err != nil {
+	c.Add("place", func(context.Context) error { return n.place.Close() })
+	n.self = membership.NewSelf(n.place.Directory.Identity(), n.place, n.config.Announce)
+	n.log = slog.New(n.peerNames.Wrap(n.log.Handler())).With("node", n.self.Name())
+	n.members = &membership.View{Self: n.self, Config: n.config, Place: n.place, Model: n.model, Replicas: n.replicas, Log: n.log}
+	n.model.Joining = n.members.Joining
+	met := n.place.Directory.Peers()
+	n.members.Addresses.Store(&met)
+	if n.boundary, err = host.Open(n.config, n.place, n.log); err != nil {
 		return n.damaged(err)
 	}
 	if err := n.openTrust(); err != nil {
-		return errors.Join(err, n.boundary.kv.Close())
+		return errors.Join(err, n.boundary.KV.Close())
 	}
-	if n.isolation, err = n.config.isolates(n.place, n.log); err != nil {
-		return errors.Join(err, n.boundary.kv.Close())
+	if n.isolation, err = runner.Isolation(n.config, n.place, n.log); err != nil {
+		return errors.Join(err, n.boundary.KV.Close())
 	}
 	n.info = describe(n)
+	n.members.Info = n.info
 	// What is opened later is closed earlier: the replicas hand leadership over
 	// while peers still hear them and gossip still counts this node in.
 	if err := n.openNetwork(c); err != nil {
-		return errors.Join(n.damaged(err), n.boundary.kv.Close())
+		return errors.Join(n.damaged(err), n.boundary.KV.Close())
 	}
-	if n.store, err = raftstore.Open(raftstore.Config{Dir: n.place.path, Node: n.self.Node, ReserveBytes: n.boundary.reserve(),
+	applied := func(ctx context.Context, node messages.NodeID, r raftstore.Replica) uint64 {
+		return replica.AppliedAt(ctx, n.peers, node, r)
+	}
+	if n.store, err = raftstore.Open(raftstore.Config{Dir: n.place.Path, Node: n.self.Node, ReserveBytes: n.boundary.Reserve(),
 		SnapshotBytes: n.config.Snapshot, TrailingBytes: n.config.Snapshot,
 		PageBytes: n.config.Snapshot / 4},
-		raftstore.Parts{KV: n.boundary.kv, Logs: n.boundary.logs, Pulse: n.peers.PulseLayer(), Now: n.boundary.now, Free: n.boundary.free, Other: n.roomAt, Full: n.isDiskFull, Applied: n.appliedAt, Clocks: n.comparesClocks(), Logger: n.log, Name: n.nameOf}); err != nil {
-		return errors.Join(n.damaged(err), n.boundary.kv.Close())
+		raftstore.Parts{KV: n.boundary.KV, Logs: n.boundary.Logs, Pulse: n.peers.PulseLayer(), Now: n.boundary.Now, Free: n.boundary.Free, Other: n.members.DiskStatus, Full: n.isDiskFull, Applied: applied, Clocks: controller.CompareClocks(n.stopping, n.self.Boot, n.members), Logger: n.log, Name: n.members.NameOf}); err != nil {
+		return errors.Join(n.damaged(err), n.boundary.KV.Close())
 	}
-	c.add("store", func(ctx context.Context) error { n.sayHandover(); return n.store.Close(ctx) })
+	c.Add("store", func(ctx context.Context) error { n.sayHandover(); return n.store.Close(ctx) })
 	if err := n.openBlobs(c); err != nil {
 		return n.damaged(err)
 	}
+	n.createServices()
 	if err := n.openWork(c); err != nil {
 		return err
 	}
-	if n.network() != "" {
-		n.peers.SetNetwork(n.network()) // from now on, with every handler in place, peers are served
+	if n.self.Network() != "" {
+		n.peers.SetNetwork(n.self.Network()) // from now on, with every handler in place, peers are served
 	}
 	return nil
 }
 
 // openNetwork opens gossip, peers and what routes over them.
-func (n *Node) openNetwork(c *closers) (err error) {
+func (n *Node) openNetwork(c *shutdown.Closers) (err error) {
 	key, err := n.gossipKey()
 	if err != nil {
 		return err
 	}
-	port := n.place.seat.Entry().Port
-	if n.peers, err = peer.New(peer.Config{Network: n.peerNetwork(), Address: join(n.config.Bind, port+1), Node: n.self.Node,
-		Resolve: n.resolve, Removed: n.removed, OnRemoved: n.endRemoved, SecureTunnel: n.secureTunnel(), Logger: n.log}); err != nil {
+	port := n.place.Seat.Entry().Port
+	if n.peers, err = peer.New(peer.Config{Network: n.peerNetwork(), Address: config.Address(n.config.Bind, port+1), Node: n.self.Node,
+		Resolve: n.members.Resolve, Removed: n.removed, OnRemoved: n.endRemoved, SecureTunnel: n.secureTunnel(), Logger: n.log}); err != nil {
 		return err
 	}
+	n.members.Peers = n.peers
 	n.addSockets(c, "peers", n.peers.Close)
-	n.startKeyExchange()
-	n.peers.Handle(kindProbeDisk, n.serveProbe)
-	n.peers.Handle(kindApplied, n.serveApplied)
+	n.secrets = &secrets.Keyring{Self: n.self, DataDir: n.place.Path, Keys: n.keys, Model: n.model, Members: n.members,
+		Peers: n.peers, Tasks: &n.tasks, Log: n.log}
+	n.secrets.StartKeyExchange(n.stopping)
+	n.peers.Handle(replica.KindApplied, n.replicas.ServeApplied)
 	n.peers.Handle(rotation.Kind, n.rotationStep)
-	n.peers.Handle(kindBackupStatus, n.serveBackupStatus)
-	n.copies = n.peers.CopyLayer()
-	n.tasks.Go(n.serveSnapshots)
+	n.snapshots = &snapshots.Service{Self: n.self, Keys: n.keys, Model: n.model, Replicas: n.replicas, Members: n.members,
+		Streams: n.peers.CopyLayer(), Tasks: &n.tasks, Now: n.boundary.Now, Log: n.log}
+	n.tasks.Go(func() { n.snapshots.Serve(n.stopping) })
 	if err := n.startRollbackGuard(c); err != nil {
 		return err
 	}
-	n.gossip, err = gossip.New(gossip.Config{Transport: n.boundary.gossip, Bind: n.config.Bind, Port: port + 2, Advertise: n.config.Advertise, Key: key,
-		Node: n.info, NetworkID: n.network(), Seeds: n.seeds, Now: n.boundary.now, Logger: n.log})
+	n.gossip, err = gossip.New(gossip.Config{Transport: n.boundary.Gossip, Bind: n.config.Bind, Port: port + 2, Advertise: n.config.Advertise, Key: key,
+		Node: n.info, NetworkID: n.self.Network(), Seeds: n.members.Seeds, Now: n.boundary.Now, Logger: n.log})
 	if err != nil {
 		return err
 	}
+	n.members.Gossip = n.gossip
 	if err := n.rotator.ResumeGossip(); err != nil {
 		return errors.Join(err, n.gossip.Close())
 	}
 	n.addSockets(c, "gossip", n.gossip.Close)
 	n.router = cluster.NewRouter(cluster.RouterConfig{Self: n.self.Node, Local: n.replicas, Peers: n.peers,
-		Placement: n.holders, Waiters: n.replicas, Query: n.query, Poll: n.poll, Placements: n.placements, Level: n.networkLevel, Unserved: n.unserved, Blobs: n.bringBlobs})
+		Placement: n.members.Holders, Waiters: n.replicas, Query: n.query, Poll: n.replicas.Poll, Placements: n.model.Placements, Level: n.model.CachedLevel, Unserved: n.members.Unserved, Blobs: n.bringBlobs})
 	n.router.RegisterHandlers(n.peers)
 	return nil
 }
 
+// createServices creates what needs the router and the stores, and is needed by the API.
+func (n *Node) createServices() {
+	n.snapshots.Router, n.snapshots.Blobs = n.router, n.blobs
+	n.codeStore = &codestore.Store{Model: n.model, Router: n.router, Blobs: n.blobs, TestClock: n.config.TestClock}
+	n.createControllers()
+	n.status = &status.Reporter{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Gossip: n.gossip,
+		Peers: n.peers, Router: n.router, BackupStatus: n.continuous.Status, Query: n.query, Removed: n.removed,
+		Stopping: n.stopping}
+}
+
 // openWork opens what runs code: sources, workers, actors.
-func (n *Node) openWork(c *closers) (err error) {
-	if n.code, err = openCode(n.config, n.place, n.isolation, n.trusts, n, n.log); err != nil {
+func (n *Node) openWork(c *shutdown.Closers) (err error) {
+	if n.code, err = runner.Open(n.config, n.place, n.isolation, n.trusts, serverInputs{n.model, n.secrets, n.codeStore}, n.log); err != nil {
 		return err
 	}
-	c.add("workers", func(context.Context) error { return n.code.close() })
-	n.code.workers.variables, n.code.source = n.variables, sealedSource{n.code.source, n.Unseal, n.addressToRead}
-	n.code.workers.level = n.knownLevel
+	c.Add("workers", func(context.Context) error { return n.code.Close() })
+	n.code.Workers.Variables, n.code.Source = n.secrets.Variables, runner.SealedSource{Source: n.code.Source, Unseal: n.secrets.Unseal, AddressToRead: n.model.AddressToRead}
+	n.code.Workers.Level = n.model.Level
 	n.api = n.newAPI()
+	n.accessMode.Guard = n.api.Guard()
 	if n.identity != nil {
-		n.code.workers.token = n.api.Guard().WorkerToken
+		n.code.Workers.Token = n.api.Guard().WorkerToken
 	}
 	broadcaster{n}.serve()
-	n.system = actors.NewSystem(n.self.Node, link{n.peers, n.self.Node, n.holders}, n.log)
+	n.system = actors.NewSystem(n.self.Node, actorlink.Link{Peers: n.peers, Self: n.self.Node, Holders: n.members.Holders}, n.log)
 	n.system.MetricsSockets = n.config.MetricsSockets
-	startTracing(c, n.config, n.name(), n.system, n.log)
-	c.add("actors", func(context.Context) error { n.system.Stop(); return nil })
-	c.add("partitions", func(context.Context) error { n.partitions((*leader.Partition).Stop); return nil })
-	n.peers.Handle(kindActor, func(_ context.Context, from messages.NodeID, body []byte) ([]byte, error) {
+	traces.Start(c, n.config.Traces, n.self.Name(), n.system, n.log)
+	c.Add("actors", func(context.Context) error { n.system.Stop(); return nil })
+	c.Add("partitions", func(context.Context) error { n.replicas.EachPartition((*leader.Partition).Stop); return nil })
+	n.peers.Handle(actorlink.Kind, func(_ context.Context, from messages.NodeID, body []byte) ([]byte, error) {
 		n.system.Deliver(from, body)
 		return nil, nil
 	})
 	hostname, _ := os.Hostname()
-	n.agent, err = agent.NewAgent(n.system, agent.AgentConfig{Boot: n.self.Boot, CPUs: n.config.CPUs, Grace: n.config.Grace, Name: n.name, Hostname: hostname,
-		Memory: n.config.offeredMemory(), Resources: n.config.Resources, Fsync: n.store.AppendTime,
+	n.agent, err = agent.NewAgent(n.system, agent.AgentConfig{Boot: n.self.Boot, CPUs: n.config.CPUs, Grace: n.config.Grace, Name: n.self.Name, Hostname: hostname,
+		Memory: host.OfferedMemory(n.config), Resources: n.config.Resources, Fsync: n.store.AppendTime,
 		Proposer: n.router, Values: n.router, Partitions: n.router, Trees: n.api, Resolver: n.api,
 		Blobs:        agent.Blobs{Store: n.blobs.Store, Fetch: n.blobs.Fetch, Allow: n.api.AllowBlobs},
-		Environments: n.code.source, Workers: n.code.workers, Leader: n.keepAliveAddress})
+		Environments: n.code.Source, Workers: n.code.Workers, Leader: n.keepAliveAddress})
 	if err != nil {
 		return err
 	}
-	c.add("agent", func(ctx context.Context) error {
+	c.Add("agent", func(ctx context.Context) error {
 		n.sayGrace()
-		n.code.workers.announceShutdown(time.Now().Add(n.config.Grace))
+		n.code.Workers.AnnounceShutdown(time.Now().Add(n.config.Grace))
 		n.agent.Stop(ctx)
 		return nil
 	})
-	n.peers.OnConnect(func(node messages.NodeID) { n.partitions(func(p *leader.Partition) { p.Reconnected(node) }) })
-	n.serveWorkerNodes()
+	n.peers.OnConnect(func(node messages.NodeID) {
+		n.replicas.EachPartition(func(p *leader.Partition) { p.Reconnected(node) })
+	})
+	n.connectMetrics()
+	n.serveWorkers()
 	return nil
 }
 
-// kindActor is the kind of messages between actors.
-const kindActor = cluster.FirstFreeKind
+func (n *Node) connectMetrics() {
+	n.metrics.Parts = metrics.ServerParts{Self: n.self, Info: n.info, DataDir: n.place.Path, Boundary: n.boundary, Model: n.model,
+		Replicas: n.replicas, Members: n.members, Gossip: n.gossip, Router: n.router, Blobs: n.blobs, Continuous: n.continuous,
+		Demand: n.demand, Status: n.status, System: n.system, Agent: n.agent, Workers: n.code.Workers.Alive}
+}
 
-// partitions calls f for each partition with a replica here.
-func (n *Node) partitions(f func(*leader.Partition)) {
-	for _, r := range n.replicas.all() {
-		if r.partition != nil {
-			f(r.partition)
-		}
+func (n *Node) serveWorkers() {
+	n.workerService = &workerservice.Service{Self: n.self, Info: n.info, Identity: n.identity, Model: n.model, Replicas: n.replicas,
+		Members: n.members, Peers: n.peers, Router: n.router, Blobs: n.blobs, Secrets: n.secrets, CodeStore: n.codeStore,
+		API: n.api, System: n.system, Agent: n.agent, Metrics: n.metrics, SecretFor: n.code.SecretFor, Behind: n.behind,
+		Stopping: n.stopping, Tasks: &n.tasks, Now: n.boundary.Now, Log: n.log}
+	n.workerService.Start()
+}
+
+// serverInputs provides what builds read on a server.
+type serverInputs struct {
+	*replica.Model
+	*secrets.Keyring
+	*codestore.Store
+}
+
+// describe is what the node says of itself.
+func describe(n *Node) *messages.NodeInfo {
+	port := n.place.Seat.Entry().Port
+	hostname, _ := os.Hostname()
+	info := &messages.NodeInfo{Id: string(n.self.Node), Name: n.self.Name(), AnyName: n.config.Name == "", Boot: n.self.Boot, Cpus: int32(n.config.CPUs),
+		ApiAddress: config.Address(n.config.Advertise, port), PeerAddress: config.Address(n.config.Advertise, port+1), GossipAddress: config.Address(n.config.Advertise, port+2),
+		Hostname: hostname, Version: messages.Version, FeatureLevel: n.level, Pid: int32(os.Getpid()), Owner: systemUser(), Isolation: n.isolation, Labels: n.config.Labels, Zone: n.config.Zone}
+	info.Resources = n.config.Resources
+	if info.Role = n.config.Role; info.Role == messages.RoleServer {
+		info.Cpus = 0
 	}
+	host.Measure(n.config, info, n.boundary.Disk)
+	return info
 }
 
-// closers end what was opened, the last first.
-type closers struct {
-	names []string
-	ends  []func(context.Context) error
-}
+// maxOwner bounds the user's name: it goes with the gossip, where bytes are few.
+const maxOwner = 32
 
-func (c *closers) add(name string, f func(context.Context) error) {
-	c.names, c.ends = append(c.names, name), append(c.ends, f)
-}
-
-func (c *closers) close(limit time.Duration) (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	defer cancel()
-	for i := len(c.ends) - 1; i >= 0; i-- {
-		if e := c.ends[i](ctx); e != nil {
-			err = errors.Join(err, fmt.Errorf("close %s: %w", c.names[i], e))
-		}
+// systemUser is who runs this node, as the operating system calls them.
+func systemUser() string {
+	u, err := user.Current()
+	if err != nil || u.Username == "" || len(u.Username) > maxOwner {
+		return "uid" + strconv.Itoa(os.Getuid())
 	}
-	return err
+	return u.Username
 }

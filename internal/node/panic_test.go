@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/testports"
 	"github.com/elasticcode/flow/messages"
 )
@@ -34,13 +35,13 @@ type world struct {
 	client    *client.Client
 }
 
-func newWorld(t *testing.T, nodes int, change ...func(*Config)) *world {
+func newWorld(t *testing.T, nodes int, change ...func(*config.Config)) *world {
 	t.Helper()
 	w, dir := &world{t: t}, t.TempDir()
 	var gossip []string
 	for i := range nodes {
 		said := newAnnouncement()
-		config := Config{Access: "open", Data: filepath.Join(dir, fmt.Sprint(i)), Runtime: filepath.Join(dir, "run"), Name: fmt.Sprint("n", i+1), CPUs: 1,
+		config := config.Config{Access: "open", Data: filepath.Join(dir, fmt.Sprint(i)), Runtime: filepath.Join(dir, "run"), Name: fmt.Sprint("n", i+1), CPUs: 1,
 			Port: freePorts(t), Join: gossip, Announce: said, Logger: slog.New(slog.NewTextHandler(testLog{t}, nil))}
 		for _, f := range change {
 			f(&config)
@@ -193,7 +194,7 @@ func (w *world) running(id messages.CallID) (call *messages.Call) {
 func (w *world) named(name string) *Node {
 	w.t.Helper()
 	for _, n := range w.nodes {
-		if n.name() == name {
+		if n.self.Name() == name {
 			return n
 		}
 	}

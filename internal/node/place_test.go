@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
+
+	"github.com/elasticcode/flow/internal/node/config"
 )
 
 // TestAStartThatFailsLeavesNoDirectory: the next one would take it for a node's.
@@ -18,7 +20,7 @@ func TestAStartThatFailsLeavesNoDirectory(t *testing.T) {
 	_, port, _ := net.SplitHostPort(taken.Addr().String())
 	peers, _ := strconv.Atoi(port)
 	dir := t.TempDir()
-	n, err := New(Config{Access: "open", Data: filepath.Join(dir, "data"), Port: peers - 1, Runtime: filepath.Join(dir, "run"), Watchdog: []string{"true"}})
+	n, err := New(config.Config{Access: "open", Data: filepath.Join(dir, "data"), Port: peers - 1, Runtime: filepath.Join(dir, "run"), Watchdog: []string{"true"}})
 	if err != nil {
 		t.Fatal(err)
 	}

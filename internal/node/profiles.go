@@ -7,11 +7,13 @@ import (
 	"net/http"
 	"net/http/pprof"
 	"time"
+
+	"github.com/elasticcode/flow/internal/node/shutdown"
 )
 
 // profiles serves Go's profiles below /debug/pprof/ on an address of their own,
 // until the closers end them.
-func (n *Node) profiles(c *closers) error {
+func (n *Node) profiles(c *shutdown.Closers) error {
 	if n.config.Pprof == "" {
 		return nil
 	}
@@ -27,7 +29,7 @@ func (n *Node) profiles(c *closers) error {
 	server := &http.Server{Handler: n.api.Guard().ForAdmins(mux), ConnContext: n.api.Guard().Within, ReadHeaderTimeout: 10 * time.Second}
 	served := make(chan error, 1)
 	go func() { served <- server.Serve(listener) }()
-	c.add("profiles", func(context.Context) error {
+	c.Add("profiles", func(context.Context) error {
 		err := server.Close()
 		if e := <-served; !errors.Is(e, http.ErrServerClosed) {
 			err = errors.Join(err, e)

@@ -18,6 +18,8 @@ import (
 	"github.com/elasticcode/flow/internal/archive"
 	"github.com/elasticcode/flow/internal/archive/bucket"
 	"github.com/elasticcode/flow/internal/archive/restore"
+	"github.com/elasticcode/flow/internal/node/controller"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
@@ -45,7 +47,7 @@ func (b *backedUp) eraseCall(id string) {
 }
 
 func (b *backedUp) lastReceipt() *messages.Erasure {
-	all, err := see(b.nodes[0], func(view kv.View) []*messages.Erasure { return model.Erasures(view, 0, 1) })
+	all, err := replica.Read(b.nodes[0].model, func(view kv.View) []*messages.Erasure { return model.Erasures(view, 0, 1) })
 	if b.must(err); len(all) == 0 {
 		return new(messages.Erasure)
 	}
@@ -63,7 +65,7 @@ func (b *backedUp) wantResidue(dir string, erased bool) {
 
 // objectsWith decrypts the bases and segments, and returns the keys of those that have a text.
 func (b *backedUp) objectsWith(text string) (keys []string) {
-	folder := bucket.FolderOf(b.open(b.prefix), b.nodes[0].network())
+	folder := bucket.FolderOf(b.open(b.prefix), b.nodes[0].self.Network())
 	for _, key := range slices.Concat(b.store.Keys("/base/"), b.store.Keys("/log/")) {
 		var all bytes.Buffer
 		_, err := folder.Read(b.t.Context(), key[strings.Index(key, folder.Prefix):], b.remote().Keys, func(from io.Reader) error {
@@ -98,7 +100,7 @@ func TestErasureReachesTheBackupAndTheStandby(t *testing.T) {
 	b, ctx, dir := newBackedUp(t, 1), t.Context(), t.TempDir()
 	id := b.runBoth()
 	b.must(b.configure(b.settings(), "to", "secret", "recipients"))
-	b.until("the first base", func() bool { return b.nodes[0].backupStatus(ctx).GetState() == messages.BackupCurrent })
+	b.until("the first base", func() bool { return b.nodes[0].continuous.Status(ctx).GetState() == messages.BackupCurrent })
 	_, err := b.follow(b.remote(), dir)
 	b.must(err)
 	b.wantResidue(dir, true)
@@ -108,11 +110,11 @@ func TestErasureReachesTheBackupAndTheStandby(t *testing.T) {
 		e := b.lastReceipt()
 		return e.State == messages.ErasureState_ERASURE_PURGED && e.BackupsUntil > 0
 	})
-	b.wantResidue(b.nodes[0].place.path, false)
+	b.wantResidue(b.nodes[0].place.Path, false)
 	createQueue(t, b.nodes[0], "later")
 	now := time.Now().UnixMicro()
-	b.until("the backup to catch up", func() bool { return b.nodes[0].backupStatus(ctx).Position > now })
-	if s := b.nodes[0].backupStatus(ctx); s.GapFrom != 0 {
+	b.until("the backup to catch up", func() bool { return b.nodes[0].continuous.Status(ctx).Position > now })
+	if s := b.nodes[0].continuous.Status(ctx); s.GapFrom != 0 {
 		t.Errorf("the purge has caused a gap: %v", s)
 	}
 	status, err := b.follow(b.remote(), dir)
@@ -127,12 +129,12 @@ func TestErasureReachesTheBackupAndTheStandby(t *testing.T) {
 
 // steppedErasures lets a writer that the test steps see the network's erasures.
 type steppedErasures struct {
-	backupErasures
+	controller.BackupErasures
 	baseAt int64
 }
 
 func (e *steppedErasures) Latest() (uint64, bool) {
-	through, _ := e.backupErasures.Latest()
+	through, _ := e.BackupErasures.Latest()
 	return through, through > 0 && e.baseAt == 0
 }
 
@@ -143,7 +145,7 @@ func (e *steppedErasures) Record(_ context.Context, m *messages.RecordErasureBac
 
 // holdPurge keeps the server from purging, and so from truncating its logs.
 func (b *backedUp) holdPurge() {
-	b.must(b.nodes[0].replicas.get(messages.Meta).SetLastPurge(1 << 62))
+	b.must(b.nodes[0].replicas.Get(messages.Meta).SetLastPurge(1 << 62))
 }
 
 // The call and its erasure are in the same segment, which must not be the one before the new base.
@@ -151,7 +153,7 @@ func TestBucketHasNoErasedDataOnceOlderBackupsExpire(t *testing.T) {
 	t.Parallel()
 	b := newBackedUp(t, 1)
 	b.holdPurge()
-	erasures := &steppedErasures{backupErasures: backupErasures{b.nodes[0]}}
+	erasures := &steppedErasures{BackupErasures: controller.BackupErasures{Backup: b.nodes[0].continuous}}
 	b.writer.Erasures = erasures
 	b.add("before")
 	b.eraseCall(b.runBoth())
@@ -182,7 +184,7 @@ func TestStandbyThatIsPromotedBeforeTheNewBasePurgesItself(t *testing.T) {
 	b.wantResidue(dir, true)
 	_, err := b.promote(b.remote(), restore.Options{Dir: dir})
 	b.must(err)
-	meta := startOn(t, dir, "first", "before", "after").nodes[0].replicas.get(messages.Meta)
+	meta := startOn(t, dir, "first", "before", "after").nodes[0].replicas.Get(messages.Meta)
 	b.until("the purge", func() bool { done, _ := meta.LastPurge(); return done > 0 })
 	b.wantResidue(dir, false)
 }
@@ -191,14 +193,14 @@ func TestPurgeCoversFollowersAndReplicasThatMovedAway(t *testing.T) {
 	t.Parallel()
 	b := newBackedUp(t, 2)
 	id := b.runBoth()
-	b.until("the second replica", func() bool { return b.nodes[1].replicas.get(1) != nil })
+	b.until("the second replica", func() bool { return b.nodes[1].replicas.Get(1) != nil })
 	for _, name := range []string{"1-9998", "1-9999.removed"} {
-		dir := filepath.Join(b.nodes[1].place.path, "groups", name)
+		dir := filepath.Join(b.nodes[1].place.Path, "groups", name)
 		b.must(errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "received.snapshot"), []byte(purgedText), 0o600)))
 	}
 	b.eraseCall(id)
 	b.until("the purge", func() bool { return b.lastReceipt().State == messages.ErasureState_ERASURE_PURGED })
 	for _, n := range b.nodes {
-		b.wantResidue(n.place.path, false)
+		b.wantResidue(n.place.Path, false)
 	}
 }

@@ -2,40 +2,26 @@ package node
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
-	"strconv"
 
+	"github.com/elasticcode/flow/internal/node/query"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
-	"github.com/elasticcode/flow/internal/state/partition"
-	"github.com/elasticcode/flow/internal/state/partition/erasure"
-	"github.com/elasticcode/flow/internal/state/partition/gates"
-	"github.com/elasticcode/flow/internal/state/partition/letters"
-	"github.com/elasticcode/flow/internal/state/partition/retention"
-	"github.com/elasticcode/flow/internal/state/partition/schedules"
-	"github.com/elasticcode/flow/internal/state/partition/sinks"
-	partitionsources "github.com/elasticcode/flow/internal/state/partition/sources"
-	"github.com/elasticcode/flow/internal/state/partition/storedcode"
-	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
-
-// maxChunks bounds the chunks of a large value that one answer has: it must fit a
-// peer's frame.
-const maxChunks = 16
 
 // query answers a question about a partition from this node's replica of it.
 func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.QueryResponse, error) {
 	if q.GetDemand() != nil {
-		report, err := n.localDemand(ctx)
+		report, err := n.demand.LocalReport(ctx)
 		return &messages.QueryResponse{Demand: report}, err
 	}
-	rep := n.replicas.get(messages.GroupID(q.GetGroup()))
-	if rep == nil || rep.partition == nil {
+	rep := n.replicas.Get(messages.GroupID(q.GetGroup()))
+	if rep == nil || rep.Partition == nil {
 		return nil, messages.Errorf(messages.NotLeader, "query partition", fmt.Sprint(q.GetGroup()), "this node does not store the requested data; try again, or use another node")
 	}
-	awaitItems(ctx, rep, q)
-	now := n.boundary.now()
+	replica.AwaitItems(ctx, rep, q)
+	now := n.boundary.Now()
 	if q.GetActivity() != nil {
 		now = rep.Now() // metrics are stored by the log's time, which can be ahead
 	}
@@ -43,164 +29,10 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 	err := rep.View(func(view kv.View, applied uint64) error {
 		response.Index = applied
 		if q.GetSources() != nil {
-			response.Sources = rep.reader.reports(view)
+			response.Sources = sourceReports(rep, view, n.self.Name())
 			return nil
 		}
-		return n.answer(view, q, response, now.UnixMicro())
+		return query.Dispatch(view, q, response, now.UnixMicro())
 	})
 	return response, err
-}
-
-func (n *Node) answer(view kv.View, request *messages.QueryRequest, to *messages.QueryResponse, now int64) error {
-	switch q := request.GetQuery().(type) {
-	case *messages.QueryRequest_Call:
-		id := messages.CallIDFrom(q.Call.GetId())
-		call, ok := partition.GetCall(view, id, q.Call.GetArguments(), now)
-		if !ok {
-			return retention.Missing(view, "get", id)
-		}
-		to.Call = call
-	case *messages.QueryRequest_Calls:
-		to.Page = partition.GetCalls(view, q.Calls.GetIds(), now)
-	case *messages.QueryRequest_Key:
-		if q.Key.GetRowLetters() {
-			to.Call = partitionsources.RowLetter(view, messages.CallIDFrom(q.Key.Id))
-			break
-		}
-		to.Page = partition.FindAlternates(view, q.Key, now)
-	case *messages.QueryRequest_Resolve:
-		page, err := partition.Resolve(view, q.Resolve)
-		if err != nil {
-			return err
-		}
-		to.Page = page
-	case *messages.QueryRequest_Explain:
-		id := messages.CallIDFrom(q.Explain.GetId())
-		why, ok := partition.Explain(view, id, now)
-		if !ok {
-			return retention.Missing(view, "explain", id)
-		}
-		to.Explanation = why
-	case *messages.QueryRequest_Workflow:
-		standing, err := partition.Workflow(view, q.Workflow)
-		if err != nil {
-			return err
-		}
-		to.Workflow = standing
-	case *messages.QueryRequest_Logs:
-		to.Logs = partition.Logs(view, messages.CallIDFrom(q.Logs.GetId()), q.Logs.GetAttempt())
-	case *messages.QueryRequest_Stats:
-		to.Stats = partition.Count(view, q.Stats.GetSocket())
-	case *messages.QueryRequest_List:
-		cursor, err := cursorOf(q.List.GetPageToken())
-		if err != nil {
-			return err
-		}
-		to.Page = partition.ListCalls(view, q.List, cursor, int(request.GetSkip()), now)
-		to.Page.Skipped = request.GetSkip()
-	case *messages.QueryRequest_Find:
-		cursor, err := cursorOf(q.Find.GetList().GetPageToken())
-		if err != nil {
-			return err
-		}
-		to.Page = partition.FindCalls(view, q.Find, cursor, now)
-	case *messages.QueryRequest_Gates:
-		gate, ok := gates.View(view, q.Gates.GetSocket())
-		if !ok {
-			return messages.Errorf(messages.NotFound, "list waiting arguments of", "socket "+q.Gates.GetSocket(), "the function is still being set up; try again in a moment")
-		}
-		to.Gate = gate
-	case *messages.QueryRequest_Mailboxes:
-		page, err := partition.Mailboxes(view, q.Mailboxes)
-		to.Mailboxes = page
-		return err
-	case *messages.QueryRequest_Actors:
-		page, err := partition.Actors(view, messages.GroupID(request.GetGroup()), q.Actors)
-		to.Actors = page
-		return err
-	case *messages.QueryRequest_Erasable:
-		to.Erasable = erasure.Search(view, q.Erasable)
-	case *messages.QueryRequest_Release:
-		to.Release = erasure.Release(view, q.Release)
-	case *messages.QueryRequest_Map:
-		page, err := partition.ReadMap(view, q.Map)
-		to.Map = page
-		return err
-	case *messages.QueryRequest_Notifications:
-		page, err := partition.Notifications(view, q.Notifications)
-		to.Notifications = page
-		return err
-	case *messages.QueryRequest_Items:
-		page, err := partition.Items(view, q.Items)
-		to.Items = page
-		return err
-	case *messages.QueryRequest_Chunks:
-		to.Chunks = &messages.Chunks{Data: values.Chunks(view, q.Chunks.GetHash(), q.Chunks.GetFirst(), min(q.Chunks.GetCount(), maxChunks))}
-	case *messages.QueryRequest_Lease:
-		to.Lease = partition.Lease(view, q.Lease)
-	case *messages.QueryRequest_Blobs:
-		to.Blobs = values.Blobs(view, q.Blobs)
-	case *messages.QueryRequest_CallBlobs:
-		named, err := partition.CallBlobs(view, messages.CallIDFrom(q.CallBlobs.GetId()), q.CallBlobs.GetHash(), now)
-		to.CallBlobs = named
-		return err
-	case *messages.QueryRequest_Schedules:
-		to.Schedules = schedules.List(view)
-	case *messages.QueryRequest_NamedSchedules:
-		to.NamedSchedules = schedules.ListNamed(view, q.NamedSchedules)
-	case *messages.QueryRequest_Sinks:
-		to.Sinks = sinks.List(view, q.Sinks.GetSink())
-	case *messages.QueryRequest_Pressure:
-		to.Pressure = partitionsources.QueryPressure(view, q.Pressure)
-	case *messages.QueryRequest_Waiting:
-		to.Waiting = partition.Waiting(view)
-	case *messages.QueryRequest_Standings:
-		to.Standings = partition.Standings(view)
-	case *messages.QueryRequest_Dead:
-		to.Dead = letters.List(view, q.Dead)
-	case *messages.QueryRequest_Redrive:
-		replies, err := letters.WouldRedrive(view, messages.GroupID(request.GetGroup()), now, q.Redrive)
-		if err != nil {
-			return err
-		}
-		to.Redriven = replies
-	case *messages.QueryRequest_Journal:
-		var err error
-		to.Journal, to.Call, err = partition.Journal(view, q.Journal, now)
-		return err
-	case *messages.QueryRequest_Recording:
-		return partition.Recording(view, q.Recording, now, to)
-	case *messages.QueryRequest_Canary:
-		to.Canary = partition.CanaryCounts(view, q.Canary.GetProcessor(), now)
-	case *messages.QueryRequest_Code:
-		to.Code = storedcode.Read(view, q.Code)
-	case *messages.QueryRequest_Pins:
-		to.Pins = partition.QueryPins(view, q.Pins)
-	case *messages.QueryRequest_WorkflowPins:
-		to.WorkflowPins = partition.WorkflowPins(view, q.WorkflowPins)
-	case *messages.QueryRequest_Metrics:
-		to.Metrics = partition.Metrics(view, q.Metrics, now)
-	case *messages.QueryRequest_Busiest:
-		to.Busiest = partition.Busiest(view, q.Busiest)
-	case *messages.QueryRequest_Activity:
-		to.Activity = partition.Activity(view, q.Activity, now)
-	case *messages.QueryRequest_Backlogs:
-		to.Backlogs = partition.Backlogs(view, now)
-	default:
-		return messages.Errorf(messages.Invalid, "query partition", "", "this node's version does not support the query; upgrade the node")
-	}
-	return nil
-}
-
-// cursorOf turns the place behind a row, its number in the order of arrival,
-// into what lists go on from.
-func cursorOf(place string) ([]byte, error) {
-	if place == "" {
-		return nil, nil
-	}
-	seq, err := strconv.ParseUint(place, 10, 64)
-	if err != nil {
-		return nil, messages.Errorf(messages.Invalid, "list calls", place, "invalid page token; start again from the first page")
-	}
-	return binary.BigEndian.AppendUint64(nil, seq), nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
@@ -13,12 +14,12 @@ func TestMetaLeaderRebalancesALargeNetwork(t *testing.T) {
 	n := w.nodes[0]
 	for i := range 40 { // the nodes are recorded as down, so none is probed
 		info := &messages.NodeInfo{Id: fmt.Sprint("worker-", i), Name: fmt.Sprint("w", i), Boot: 1, Role: messages.RoleWorker, FeatureLevel: messages.FeatureLevel}
-		if err := n.record(t.Context(), &messages.NodeUp{Node: info, Unreachable: "test"}); err != nil {
+		if err := replica.Record(t.Context(), n.router, &messages.NodeUp{Node: info, Unreachable: "test"}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	w.until("the rebalance", func() bool {
-		due, err := see(n, model.RebalanceDue)
+		due, err := replica.Read(n.model, model.RebalanceDue)
 		return err == nil && !due
 	})
 }

@@ -13,18 +13,18 @@ func (n *Node) removed(id messages.NodeID) bool {
 	if n.stopping.Err() != nil {
 		return false
 	}
-	replica := n.replicas.get(messages.Meta)
-	if replica == nil {
+	meta := n.replicas.Get(messages.Meta)
+	if meta == nil {
 		return false
 	}
 	var gone bool
-	err := replica.View(func(v kv.View, _ uint64) error { gone = model.Removed(v, id); return nil })
+	err := meta.View(func(v kv.View, _ uint64) error { gone = model.Removed(v, id); return nil })
 	return err == nil && gone
 }
 
 // endRemoved ends this node when another one says that it was removed. Its own
 // model cannot tell: it hears nothing any more of the groups that it was in.
 func (n *Node) endRemoved(by messages.NodeID) {
-	n.fail(messages.Errorf(messages.Denied, "join network", n.network(), "this node (%s) cannot rejoin the network, because it was "+model.RemovedText+" (reported by node %s)", n.name(), n.nameOf(by)).
-		WithHint("to join again, erase the data directory %s, or start the node with a different one", n.place.path))
+	n.fail(messages.Errorf(messages.Denied, "join network", n.self.Network(), "this node (%s) cannot rejoin the network, because it was "+model.RemovedText+" (reported by node %s)", n.self.Name(), n.members.NameOf(by)).
+		WithHint("to join again, erase the data directory %s, or start the node with a different one", n.place.Path))
 }

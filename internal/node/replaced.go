@@ -6,32 +6,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api"
-	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
-
-// replacement caches the result of replacedBy until the model changes.
-type replacement struct {
-	successor string
-	stale     <-chan struct{}
-}
-
-// replacedBy returns the ID of the network that was promoted to replace this one, or "".
-func (n *Node) replacedBy() string {
-	if known := n.replaced.Load(); known != nil {
-		select {
-		case <-known.stale:
-		default:
-			return known.successor
-		}
-	}
-	stale := n.changes.changed()
-	s, err := see(n, model.Backup)
-	if err == nil {
-		n.replaced.Store(&replacement{s.GetSupersededBy(), stale})
-	}
-	return s.GetSupersededBy()
-}
 
 // fencedCluster is the API's route to the groups. It refuses new work in a replaced network, where that
 // work would never run. Reads and administration stay possible.

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )
@@ -16,7 +18,7 @@ type refusing struct {
 
 var errRefused = errors.New("refused")
 
-func (r refusing) attach(rep *replica) error {
+func (r refusing) attach(rep *replica.Replica) error {
 	r.w.until("the replica to lead", func() bool { return rep.IsLeader() })
 	return errRefused
 }
@@ -26,9 +28,9 @@ func (r refusing) attach(rep *replica) error {
 func TestAReplicaThatNobodyCanListenToIsClosed(t *testing.T) {
 	w := newWorld(t, 1)
 	n := w.nodes[0]
-	c := raftstore.GroupConfig{ID: 40, Incarnation: 1, Bootstrap: true, Machine: raftstore.OneByOne(poster{}.Apply)}
+	c := raftstore.GroupConfig{ID: 40, Incarnation: 1, Bootstrap: true, Machine: raftstore.OneByOne(ignoreCommand)}
 	for range 2 {
-		if err := n.replicas.add(c, refusing{w: w}); !errors.Is(err, errRefused) {
+		if err := (replicaOpener{n}).add(c, refusing{w: w}); !errors.Is(err, errRefused) {
 			t.Errorf("the replica is refused by %v", err)
 		}
 		if n.store.Group(c.ID) != nil {
@@ -39,7 +41,7 @@ func TestAReplicaThatNobodyCanListenToIsClosed(t *testing.T) {
 
 func TestClosedReplicaReportsNoCallAsMissing(t *testing.T) {
 	n := newWorld(t, 1).nodes[0]
-	c := raftstore.GroupConfig{ID: 40, Incarnation: 1, Bootstrap: true, Machine: raftstore.OneByOne(poster{}.Apply), Observer: deaf{}, Layer: n.peers.RaftLayer(40)}
+	c := raftstore.GroupConfig{ID: 40, Incarnation: 1, Bootstrap: true, Machine: raftstore.OneByOne(ignoreCommand), Observer: deaf{}, Layer: n.peers.RaftLayer(40)}
 	group, err := n.store.OpenGroup(c)
 	if err != nil {
 		t.Fatal(err)
@@ -47,7 +49,7 @@ func TestClosedReplicaReportsNoCallAsMissing(t *testing.T) {
 	if err := group.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s, id := state{group: group}, messages.CallID{}
+	s, id := replica.State{Group: group}, messages.CallID{}
 	_, _, lookup := s.Lookup(id)
 	_, _, ended := s.Ended(id, 1, nil)
 	for name, err := range map[string]error{"Lookup": lookup, "Ended": ended, "Missing": s.Missing("get", id)} {
@@ -55,4 +57,8 @@ func TestClosedReplicaReportsNoCallAsMissing(t *testing.T) {
 			t.Errorf("%s returned %v", name, err)
 		}
 	}
+}
+
+func ignoreCommand(kv.Tx, uint64, int64, messages.Command) (messages.Result, error) {
+	return messages.Result{}, nil
 }

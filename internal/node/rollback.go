@@ -3,34 +3,27 @@ package node
 import (
 	"context"
 
-	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/cluster/rollback"
+	"github.com/elasticcode/flow/internal/node/shutdown"
 	"github.com/elasticcode/flow/messages"
 )
 
 // startRollbackGuard connects the disk rollback protocol to this node's replicas and peers.
-func (n *Node) startRollbackGuard(c *closers) (err error) {
+func (n *Node) startRollbackGuard(c *shutdown.Closers) (err error) {
 	n.rollback, err = rollback.Start(n.stopping, rollback.Config{
-		Self: n.self, Directory: n.place.directory, Restored: n.config.Restored, Peers: n.peers, Logger: n.log,
-		Replicas: n.replicaPositions, Stored: n.storedGroups, NameOf: n.nameOf, Go: n.tasks.Go, Detected: n.changes.announce,
-		Alive: func(id messages.NodeID) bool { return n.alive()[id] },
+		Self: n.place.Directory.Identity(), Directory: n.place.Directory, Restored: n.config.Restored, Peers: n.peers, Logger: n.log,
+		Replicas: n.replicas.Positions, Stored: n.storedGroups, NameOf: n.members.NameOf, Go: n.tasks.Go, Detected: n.model.Announce,
+		Alive: func(id messages.NodeID) bool { return n.members.Alive()[id] },
 		Current: func(id messages.GroupID) bool {
-			rep := n.replicas.get(id)
+			rep := n.replicas.Get(id)
 			return rep != nil && rep.Current()
 		},
 	})
 	if err == nil {
-		c.add("peer records", func(context.Context) error { n.rollback.Save(); return nil })
+		n.members.Rollback = n.rollback
+		c.Add("peer records", func(context.Context) error { n.rollback.Save(); return nil })
 	}
 	return err
-}
-
-func (n *Node) replicaPositions() map[messages.GroupID]rollback.Replica {
-	all := map[messages.GroupID]rollback.Replica{}
-	for id, rep := range n.replicas.all() {
-		all[id] = rollback.Replica{End: identity.End{Incarnation: rep.Incarnation(), Index: rep.Reached()}, Voters: rep.voterIDs()}
-	}
-	return all
 }
 
 func (n *Node) storedGroups() (groups []messages.GroupID, err error) {
@@ -39,20 +32,4 @@ func (n *Node) storedGroups() (groups []messages.GroupID, err error) {
 		groups = append(groups, r.ID)
 	}
 	return groups, err
-}
-
-func (r *replica) voterIDs() (voters []messages.NodeID) {
-	for _, m := range r.Members() {
-		if m.Voter {
-			voters = append(voters, m.Node)
-		}
-	}
-	return voters
-}
-
-// rolledBackNodes returns the nodes that report a disk rollback.
-func (n *Node) rolledBackNodes() map[messages.NodeID]bool {
-	all := n.troubled(rollback.Marker)
-	all[n.self.Node] = all[n.self.Node] || n.rollback.Trouble() != ""
-	return all
 }

@@ -10,17 +10,21 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/host"
+	"github.com/elasticcode/flow/internal/node/membership"
 )
 
 // nodeWithSecret returns a node that has started as far as loading its secret.
-func nodeWithSecret(t *testing.T, c Config) *Node {
+func nodeWithSecret(t *testing.T, c config.Config) *Node {
 	t.Helper()
 	c.Announce = io.Discard
 	c.Key = strings.Repeat("A", 43) + "=" // an explicit gossip key, because this test has no gossip
-	n := &Node{config: c, place: &place{path: c.Data}, log: slog.New(slog.DiscardHandler), stopping: t.Context()}
-	n.boundary.now = time.Now
-	n.called.Store(&n.self.Name)
+	n := &Node{config: c, place: &host.Place{Path: c.Data}, log: slog.New(slog.DiscardHandler), stopping: t.Context()}
+	n.boundary.Now = time.Now
+	n.self = membership.NewSelf(identity.Identity{}, n.place, c.Announce)
 	if err := n.openTrust(); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +45,7 @@ func step(t *testing.T, n *Node, name string, next *trust.Secret) {
 // A node may restart after any step of a rotation. It must present a certificate that all others
 // accept, and accept any that they may still present.
 func TestRestartDuringRotation(t *testing.T) {
-	c := Config{Data: t.TempDir()}
+	c := config.Config{Data: t.TempDir()}
 	before, next := trust.NewSecret(), trust.NewSecret()
 	if err := before.Replace(filepath.Join(c.Data, trust.SecretFile)); err != nil {
 		t.Fatal(err)
@@ -70,7 +74,7 @@ func TestOldFlagsWorkAfterRotation(t *testing.T) {
 	if err := before.Replace(given); err != nil {
 		t.Fatal(err)
 	}
-	c := Config{Data: t.TempDir(), Secret: given}
+	c := config.Config{Data: t.TempDir(), Secret: given}
 	n := nodeWithSecret(t, c)
 	l, err := net.Listen("tcp", "127.0.0.1:0") // simulates a node that no longer accepts the invitation
 	if err != nil {
@@ -86,7 +90,7 @@ func TestOldFlagsWorkAfterRotation(t *testing.T) {
 	for _, name := range []string{"learn", "agree", "use", "forget"} {
 		step(t, n, name, next)
 	}
-	for what, c := range map[string]Config{"the secret": c, "an invite": {Data: c.Data, Join: []string{invite}}, "both": {Data: c.Data, Secret: given, Join: []string{invite}}} {
+	for what, c := range map[string]config.Config{"the secret": c, "an invite": {Data: c.Data, Join: []string{invite}}, "both": {Data: c.Data, Secret: given, Join: []string{invite}}} {
 		if n := nodeWithSecret(t, c); !n.identity.Authority().Is(next) {
 			t.Errorf("started with %s of before, it has that again", what)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/cluster"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -19,7 +20,7 @@ func TestPackageRecordsStayInTheirPool(t *testing.T) {
 		return &messages.Object{Id: id, Name: "shop", Kind: messages.Kind_KIND_PROCESSOR, RequestedStatus: "stopped",
 			Spec: &messages.Object_Processor{Processor: &messages.Processor{Gitrepo: "cluster:shop", Module: "shop", ResolvedCommit: commit, Scheduler: pool}}}
 	}
-	if err := server.record(t.Context(), &messages.Create{Object: inPool("gpu")}); err != nil {
+	if err := replica.Record(t.Context(), server.router, &messages.Create{Object: inPool("gpu")}); err != nil {
 		t.Fatal(err)
 	}
 	query := &messages.CodeQuery{Processor: id, Commit: commit, Build: "build"}
@@ -32,13 +33,13 @@ func TestPackageRecordsStayInTheirPool(t *testing.T) {
 		t.Fatalf("in the node's pool: %q, %v", body, err)
 	}
 
-	if err := server.record(t.Context(), &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Object: inPool("default"), Fields: []string{"processor.scheduler"}}); err != nil {
+	if err := replica.Record(t.Context(), server.router, &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Object: inPool("default"), Fields: []string{"processor.scheduler"}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := worker.ask(cluster.KindCode, write); !errors.Is(err, messages.Denied) {
 		t.Errorf("in another pool: %v", err)
 	}
-	if stored, err := server.StoredCode(t.Context(), &messages.CodeRequest{Query: query}); err != nil || len(stored.Packages) > 0 {
+	if stored, err := server.codeStore.StoredCode(t.Context(), &messages.CodeRequest{Query: query}); err != nil || len(stored.Packages) > 0 {
 		t.Errorf("the other pool got %v, %v", stored, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/testclock"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -28,7 +29,7 @@ func (w *world) advance(body string) (status int) {
 }
 
 func TestTheTestClockStopsAtEachTimer(t *testing.T) {
-	w := readyWorld(t, 1, func(c *Config) { c.TestClock = true })
+	w := readyWorld(t, 1, func(c *config.Config) { c.TestClock = true })
 	sent, err := client.Ask(t.Context(), w.client, messagesconnect.TasksClient.Submit, &messages.RunRequest{Workflow: `{"pipeline":[{"sleep":86400},{"sleep":86400},{"sleep":86400}]}`})
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +66,7 @@ func TestTheTestClockRefusesPeersAndData(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(used, "identity"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []Config{
+	for _, c := range []config.Config{
 		{TestClock: true}, {TestClock: true, Data: used}, {TestClock: true, Data: empty, Join: []string{"127.0.0.1:1"}},
 		{TestClock: true, Data: empty, Bind: "0.0.0.0", Insecure: true}, {TestRelay: "relay", Data: empty},
 	} {

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/discovery"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -66,7 +67,7 @@ func AuthorityPEM(data string) ([]byte, error) {
 func secretIn(data string) (*trust.Secret, error) {
 	secret, err := trust.ReadFile(filepath.Join(data, trust.SecretFile))
 	if errors.Is(err, fs.ErrNotExist) { // nodes started without --data share one secret file
-		secret, err = trust.ReadFile(Config{}.secretPath(filepath.Clean(data)))
+		secret, err = trust.ReadFile(config.Config{}.SecretPath(filepath.Clean(data)))
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s does not contain the file %s: either the path is not a data directory, or the network has no authentication and needs no token", data, trust.SecretFile)

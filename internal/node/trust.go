@@ -8,143 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/elasticcode/flow/cluster/identity"
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/guard"
-	"github.com/elasticcode/flow/internal/discovery"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
-
-// secretPath returns the path of the network secret. A user's nodes that start without --data
-// belong to one network and share one file.
-func (c Config) secretPath(data string) string {
-	if c.Data == "" {
-		return filepath.Join(filepath.Dir(data), trust.SecretFile)
-	}
-	return filepath.Join(data, trust.SecretFile)
-}
-
-// sharedSecret returns the secret's path for this user's other nodes, or "" if the network has no
-// secret.
-func (c Config) sharedSecret(data string) string {
-	path := c.secretPath(data)
-	if _, err := os.Stat(path); err != nil && c.Access != model.Closed && c.Secret == "" && c.invite() == "" {
-		return ""
-	}
-	return path
-}
-
-// mayHaveSecret reports whether the node may come to hold the secret of a closed network.
-func (c Config) mayHaveSecret() bool {
-	if c.Access == model.Closed || c.Secret != "" || c.invite() != "" {
-		return true
-	}
-	data, network := c.Data, ""
-	if data == "" {
-		home, err := dataHome()
-		if err != nil {
-			return false
-		}
-		data = home
-	} else if who, err := identity.Read(data); err == nil {
-		if network = who.Network; who.Closing {
-			return true
-		}
-	}
-	_, err := os.Stat(filepath.Join(data, trust.SecretFile))
-	return err == nil || c.bootstrapsClosed(network)
-}
-
-// bootstrapsClosed reports whether a network that this node bootstraps is closed by default. network is
-// the ID of the node's current network, if any.
-func (c Config) bootstrapsClosed(network string) bool {
-	return c.bootstraps(network) && (c.Expect == 0 || loopback(c.Bind))
-}
-
-// bootstraps reports whether the node may bootstrap a network whose access mode was not specified.
-func (c Config) bootstraps(network string) bool {
-	level, err := c.featureLevel()
-	return err == nil && level >= messages.LevelAccess && network == "" && c.Access == "" && !c.Insecure && (len(c.Join) == 0 || c.Expect > 0 && c.invite() == "")
-}
-
-// trustsLocal reports whether the node's user needs no token on this machine.
-func (c Config) trustsLocal() bool { return c.LocalTrust && len(c.Hosts) == 0 }
-
-// createSecret creates the secret of the closed network that this node is about to bootstrap, so that
-// other nodes find the secret as soon as they find the node. No other node can register on this
-// machine in the meantime.
-func (c Config) createSecret(data, network, runtime string) error {
-	if !c.bootstraps(network) {
-		return nil
-	}
-	live, err := discovery.Live(runtime)
-	if err != nil || c.Data == "" && c.Expect == 0 && slices.ContainsFunc(live, func(e discovery.Entry) bool { return e.Slot != discovery.NoSlot }) {
-		return err // the node joins the existing ones
-	}
-	if !c.bootstrapsClosed(network) || c.Secret != "" {
-		return nil
-	}
-	secret := trust.NewSecret()
-	for _, e := range live {
-		switch listed := c.joinsNeighbour(e.Gossip); {
-		case c.Expect == 0:
-		case listed && e.Secret == "":
-			return nil // that network is open
-		case e.Secret != "" && (listed || e.Network == ""): // the nodes bootstrap together, and the other one started first
-			if secret, err = trust.ReadFile(e.Secret); err != nil {
-				return err
-			}
-		}
-	}
-	_, err = secret.WriteNew(c.secretPath(data))
-	return err
-}
-
-// createRestoredSecret creates a secret for a restored closed network, at the same point as createSecret. If
-// local nodes are already waiting to join, it uses theirs. An invitation in the flags belongs to
-// the original network and is ignored.
-func (c Config) createRestoredSecret(data string, who identity.Identity, runtime string) error {
-	if !who.Closing || who.Network == "" || c.Access == model.Open || c.Secret != "" {
-		return nil
-	}
-	live, err := discovery.Live(runtime)
-	if err != nil {
-		return err
-	}
-	secret := trust.NewSecret()
-	for _, e := range live {
-		if e.Secret != "" && e.Network == "" && c.joinsNeighbour(e.Gossip) {
-			if secret, err = trust.ReadFile(e.Secret); err != nil {
-				return err
-			}
-		}
-	}
-	_, err = secret.WriteNew(c.secretPath(data))
-	return err
-}
-
-// invite returns the invitation in --join, or "".
-func (c Config) invite() string {
-	if i := slices.IndexFunc(c.Join, trust.IsInvite); i >= 0 {
-		return c.Join[i]
-	}
-	return ""
-}
-
-// joins returns the gossip addresses to join, including those in an invitation.
-func (c Config) joins() (out []string) {
-	for _, address := range c.Join {
-		if invite, err := trust.ReadInvite(address); trust.IsInvite(address) && err == nil {
-			out = append(out, invite.Gossip()...)
-		} else {
-			out = append(out, address)
-		}
-	}
-	return out
-}
 
 // openTrust loads the network secret, if there is one, and derives the node's identity from it.
 func (n *Node) openTrust() error {
@@ -155,8 +26,8 @@ func (n *Node) openTrust() error {
 	if err != nil {
 		return err
 	}
-	if secret == nil && !n.config.Insecure && !loopback(n.config.Bind) {
-		return n.config.exposed()
+	if secret == nil && !n.config.Insecure && !config.IsLoopback(n.config.Bind) {
+		return n.config.ExposedError()
 	}
 	if err := n.openKeys(secret); err != nil {
 		return err
@@ -165,7 +36,7 @@ func (n *Node) openTrust() error {
 		n.rotator = n.newRotator() // rejects every step
 		return nil
 	}
-	authority, err := secret.Authority(n.boundary.now)
+	authority, err := secret.Authority(n.boundary.Now)
 	if err != nil {
 		return err
 	}
@@ -182,14 +53,14 @@ func (n *Node) openTrust() error {
 // directory, an invitation or another local node. A node that bootstraps a closed network creates
 // it.
 func (n *Node) findSecret() (*trust.Secret, error) {
-	path := n.config.secretPath(n.place.path)
+	path := n.config.SecretPath(n.place.Path)
 	given := func(secret *trust.Secret, err error) (*trust.Secret, error) {
 		if err != nil {
 			return nil, err
 		}
 		kept, err := secret.WriteNew(path)
 		if err == nil && string(kept.Bytes()) != string(secret.Bytes()) {
-			err = messages.Errorf(messages.Conflict, "start node", n.name(), "this node was given a network secret (the key that all nodes share), but already has a different one in %s", path).
+			err = messages.Errorf(messages.Conflict, "start node", n.self.Name(), "this node was given a network secret (the key that all nodes share), but already has a different one in %s", path).
 				WithHint("to switch to the new secret, stop all nodes, remove that file on each, and start them with the new secret")
 		}
 		return kept, err
@@ -198,7 +69,7 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	if text := n.config.invite(); text != "" && (kept != nil || n.config.Secret == "") {
+	if text := n.config.Invite(); text != "" && (kept != nil || n.config.Secret == "") {
 		invite, err := trust.ReadInvite(text)
 		if err != nil {
 			return nil, err
@@ -227,18 +98,18 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 	if neighbour != "" {
 		return given(trust.ReadFile(neighbour))
 	}
-	if n.config.Access != model.Open && n.place.directory.Identity().Closing { // the network was restored
+	if n.config.Access != model.Open && n.place.Directory.Identity().Closing { // the network was restored
 		return given(trust.NewSecret(), nil)
 	}
 	if n.config.Access != model.Closed {
 		return nil, nil
 	}
-	if n.network() != "" || others || len(n.config.Join) > 0 && n.config.Expect == 0 {
-		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "--access closed requires a network secret (a key that all nodes share), and this network has none yet").
+	if n.self.Network() != "" || others || len(n.config.Join) > 0 && n.config.Expect == 0 {
+		return nil, messages.Errorf(messages.Invalid, "start node", n.self.Name(), "--access closed requires a network secret (a key that all nodes share), and this network has none yet").
 			WithHint("stop all nodes, and start each with the same --network-secret file; see docs/operations/security.md")
 	}
 	if n.config.Expect > 0 {
-		return nil, messages.Errorf(messages.Invalid, "start node", n.name(), "missing --network-secret: the nodes need a shared secret to authenticate each other").
+		return nil, messages.Errorf(messages.Invalid, "start node", n.self.Name(), "missing --network-secret: the nodes need a shared secret to authenticate each other").
 			WithHint("start each node with the same --network-secret file")
 	}
 	return given(trust.NewSecret(), nil)
@@ -253,14 +124,14 @@ func (n *Node) hadSecret(s *trust.Secret) bool {
 // peerNetwork returns the transport for peers, which is encrypted if the network has a secret.
 func (n *Node) peerNetwork() peer.Network {
 	if n.identity == nil {
-		return n.boundary.network
+		return n.boundary.Network
 	}
-	return n.identity.Network(n.boundary.network)
+	return n.identity.Network(n.boundary.Network)
 }
 
-// gossipKey returns --key, or else the key derived from the secret.
+// GossipKey returns --key, or else the key derived from the secret.
 func (n *Node) gossipKey() ([]byte, error) {
-	key, err := n.config.gossipKey()
+	key, err := n.config.GossipKey()
 	if key == nil && n.identity != nil {
 		key = n.identity.Authority().GossipKey()
 	}
@@ -280,7 +151,7 @@ func (n *Node) front(l net.Listener) net.Listener {
 
 // url returns the URL of the API.
 func (n *Node) url() string {
-	if n.identity != nil && !n.config.Insecure && !loopback(n.config.Bind) {
+	if n.identity != nil && !n.config.Insecure && !config.IsLoopback(n.config.Bind) {
 		return "https://" + n.info.GetApiAddress()
 	}
 	return "http://" + n.info.GetApiAddress()
@@ -288,16 +159,16 @@ func (n *Node) url() string {
 
 // access returns the API's authentication settings.
 func (n *Node) access() api.Access {
-	a := api.Access{Closed: func() bool { return n.wantedAccess() == model.Closed }, Seal: n.Seal, Secret: n.Secret, Nodes: broadcaster{n}, LoginAt: n.loginAt}
-	a.Behind, a.Joined = n.behind, func() bool { return n.network() != "" }
-	if n.config.trustsLocal() {
+	a := api.Access{Closed: func() bool { return n.accessMode.Wanted() == model.Closed }, Seal: n.secrets.Seal, Secret: n.secrets.Secret, Nodes: broadcaster{n}, LoginAt: n.loginAt}
+	a.Behind, a.Joined = n.behind, func() bool { return n.self.Network() != "" }
+	if n.config.TrustsLocal() {
 		a.Founder = systemUser()
 	}
 	if n.identity != nil {
 		a.Invites, a.Rotate = n.identity.Invites(n.publicAddresses), n.rotate
 		a.ScopedKey = func() []byte { return n.identity.Authority().Secret().ScopedKey() }
 		a.WorkerNode = func(node messages.NodeID, joinToken string) *guard.WorkerNode {
-			return n.workerService.describe(peer.Worker{Node: node, Token: joinToken})
+			return n.workerService.Describe(peer.Worker{Node: node, Token: joinToken})
 		}
 	}
 	return a
@@ -316,3 +187,13 @@ func (n *Node) publicAddresses() []string {
 
 // maxInviters limits the addresses in an invitation, to keep it short enough to copy.
 const maxInviters = 3
+
+// openKeys loads the encryption keys for secrets. Nodes exchange keys when they connect, so a node
+// that was down when a key was created gets it before it is needed.
+func (n *Node) openKeys(secret *trust.Secret) (err error) {
+	n.keys, err = trust.OpenKeys(filepath.Join(n.place.Path, trust.KeysFile), secret)
+	return err
+}
+
+// trusts reports whether only admins can change code that runs as the node's user.
+func (n *Node) trusts() bool { return n.model.Isolated.Load() || n.place.Directory.Identity().Closing }

@@ -10,8 +10,8 @@ import (
 // serveTunnel accepts a connection of a worker node that joins by URL. It implements tunnel.Handler.
 func (n *Node) serveTunnel(ctx context.Context, server messages.NodeID, accept func() (net.Conn, error)) error {
 	const op = "open tunnel"
-	switch level := n.networkLevel(); {
-	case n.network() == "" || n.behind() != nil:
+	switch level := n.model.CachedLevel(); {
+	case n.self.Network() == "" || n.behind() != nil:
 		return messages.Errorf(messages.Unavailable, op, "", "the server is starting, or is out of contact with the other servers")
 	case n.identity == nil || !n.api.Guard().Closed():
 		return messages.Errorf(messages.Denied, op, "", "worker nodes cannot join this network by URL, because it has no authentication")
@@ -27,9 +27,4 @@ func (n *Node) secureTunnel() func(net.Conn) net.Conn {
 		return nil
 	}
 	return n.identity.SecureTunnel()
-}
-
-// isTunneled reports whether a node has joined by URL.
-func (n *Node) isTunneled(id messages.NodeID) bool {
-	return id.IsWorker() && n.nodeObject(id).GetNode().GetPeerAddress() == messages.TunnelAddress
 }

@@ -11,6 +11,9 @@ import (
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/cluster/tunnel"
+	"github.com/elasticcode/flow/internal/node/actorlink"
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/secrets"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -26,7 +29,7 @@ func (w *world) tunnels() *tunnel.Network {
 // throughTunnel returns a transport that reaches the servers through tunnels.
 func (w *world) throughTunnel(id messages.NodeID, secure func(peer.Network) peer.Network) *peer.Transport {
 	w.t.Helper()
-	transport, err := peer.New(peer.Config{Network: secure(w.tunnels()), Node: id, NetworkID: w.nodes[0].network(), Tunneled: true,
+	transport, err := peer.New(peer.Config{Network: secure(w.tunnels()), Node: id, NetworkID: w.nodes[0].self.Network(), Tunneled: true,
 		Resolve: func(id messages.NodeID) (string, bool) { return string(id), true }})
 	if err != nil {
 		w.t.Fatal(err)
@@ -40,7 +43,7 @@ func TestTunnelCarriesOnlyTheConnectionsOfWorkerNodes(t *testing.T) {
 	server, direct := w.nodes[0], w.joinAsWorker()
 	const otherServer = "5f0c8a52-0000-4000-8000-000000000000"
 	posing := w.throughTunnel(otherServer, server.identity.Authority().Identity(otherServer).Network)
-	if _, err := posing.Request(t.Context(), server.self.Node, kindKeys, nil); !errors.Is(err, peer.ErrNotSent) || !strings.Contains(err.Error(), "only worker nodes can connect through a tunnel") {
+	if _, err := posing.Request(t.Context(), server.self.Node, secrets.KindKeys, nil); !errors.Is(err, peer.ErrNotSent) || !strings.Contains(err.Error(), "only worker nodes can connect through a tunnel") {
 		t.Errorf("a server's certificate: %v", err)
 	}
 	direct.announce()
@@ -70,28 +73,28 @@ func TestTunneledNodeIsReachedOnlyOverItsReverseConnection(t *testing.T) {
 		_, err := h.ask(cluster.KindAnnounce, &messages.NodeInfo{Name: "far", Boot: 1, PeerAddress: w.nodes[0].info.PeerAddress, FeatureLevel: messages.FeatureLevel})
 		return err == nil
 	})
-	if address := w.object(messages.Kind_KIND_NODE, "far").GetNode().PeerAddress; address != messages.TunnelAddress || !w.nodes[0].isTunneled(h.id) {
+	if address := w.object(messages.Kind_KIND_NODE, "far").GetNode().PeerAddress; address != messages.TunnelAddress || !w.nodes[0].model.IsTunneled(h.id) {
 		t.Errorf("the node chose the address %s", address)
 	}
-	if _, err := h.Request(t.Context(), h.server, kindKeys, nil); !isUnlisted(err) {
+	if _, err := h.Request(t.Context(), h.server, secrets.KindKeys, nil); !isUnlisted(err) {
 		t.Errorf("a request outside the allow-list: %v", err)
 	}
-	if _, err := w.nodes[0].peers.Request(t.Context(), h.id, kindKeys, nil); !errors.Is(err, messages.Denied) {
+	if _, err := w.nodes[0].peers.Request(t.Context(), h.id, secrets.KindKeys, nil); !errors.Is(err, messages.Denied) {
 		t.Errorf("the keys to a worker node: %v", err)
 	}
 	if _, err := w.client.Delete(t.Context(), messages.Kind_KIND_JOIN_TOKEN, "gpu", false); err != nil {
 		t.Fatal(err)
 	}
 	w.until("the deleted token to close the reverse connection", func() bool {
-		_, err := w.nodes[0].peers.Request(t.Context(), h.id, kindActor, nil)
+		_, err := w.nodes[0].peers.Request(t.Context(), h.id, actorlink.Kind, nil)
 		return errors.Is(err, peer.ErrNotSent)
 	})
 }
 
 func TestTunnelNeedsAuthenticationAndItsFeatureLevel(t *testing.T) {
-	for want, change := range map[string]func(*Config){
-		"it has no authentication": func(c *Config) { c.Access = "open" },
-		"joining by URL needs level": func(c *Config) {
+	for want, change := range map[string]func(*config.Config){
+		"it has no authentication": func(c *config.Config) { c.Access = "open" },
+		"joining by URL needs level": func(c *config.Config) {
 			withAuthentication(c)
 			c.FeatureLevel = fmt.Sprint(messages.LevelTunnels - 1)
 		},
@@ -105,21 +108,21 @@ func TestTunnelNeedsAuthenticationAndItsFeatureLevel(t *testing.T) {
 }
 
 func TestFlagsForJoiningByURL(t *testing.T) {
-	worker := func(token string, join ...string) Config {
-		return Config{Role: messages.RoleWorker, JoinToken: token, Join: join}
+	worker := func(token string, join ...string) config.Config {
+		return config.Config{Role: messages.RoleWorker, JoinToken: token, Join: join}
 	}
-	for want, c := range map[string]Config{
+	for want, c := range map[string]config.Config{
 		"only a node with --role worker": {Join: []string{"https://localhost"}},
 		"requires --join-token":          worker("", "https://localhost"),
 		"not both":                       worker("token", "https://localhost", "localhost:7462"),
 		"must start with https://":       worker("token", "ws://localhost"),
 		"must not contain a user name":   worker("token", "https://ada:hunter2@localhost"),
 	} {
-		if _, err := c.defaults(); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+		if _, err := c.WithDefaults(); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%v: got %v, want %q", c.Join, err, want)
 		}
 	}
-	if c, err := worker("token", "https://localhost:8443/flow").defaults(); err != nil || !loopback(c.Bind) {
+	if c, err := worker("token", "https://localhost:8443/flow").WithDefaults(); err != nil || !config.IsLoopback(c.Bind) {
 		t.Errorf("the node listens on %s: %v", c.Bind, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/node"
+	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -48,7 +49,7 @@ func runNode() error {
 	if os.Getenv("SIM_ZONE") != "" {
 		spreadDelay = 2 * time.Second // replicas and leaders then move within a run
 	}
-	n, err := node.New(node.Config{
+	n, err := node.New(config.Config{
 		Zone: os.Getenv("SIM_ZONE"), SpreadDelay: spreadDelay, External: externalCode(),
 		Data: "/data", Runtime: "/run", Name: os.Getenv("SIM_NAME"), Role: os.Getenv("SIM_NODE_ROLE"), Grace: grace,
 		Bind: ip, Advertise: ip, Port: basePort, Insecure: true, Join: words("SIM_JOIN"),

@@ -1,0 +1,91 @@
+//go:build !wasip1
+
+package host
+
+import (
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/elasticcode/flow/cluster/peer"
+	"github.com/elasticcode/flow/internal/api/tables/sqlite"
+	"github.com/elasticcode/flow/internal/blob/s3store"
+	"github.com/elasticcode/flow/internal/connectors/broker/clients"
+	"github.com/elasticcode/flow/internal/connectors/builtin"
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/shutdown"
+	"github.com/elasticcode/flow/internal/state/partition"
+	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/raftstore"
+	"github.com/elasticcode/flow/raftstore/boltlog"
+	"github.com/elasticcode/flow/raftstore/pebblekv"
+	"github.com/elasticcode/flow/raftstore/wallog"
+)
+
+// Open opens the disk below the node's data directory; network and clock
+// are the machine's.
+func Open(c config.Config, p *Place, logger *slog.Logger) (Boundary, error) {
+	var exit func(error)
+	var abort pebblekv.Abort
+	if c.OwnsProcess {
+		exit = func(error) { os.Exit(1) }
+		abort = func(err error) { shutdown.LogAndExit(logger, fmt.Errorf("%w%s", err, DiskAdvice(err, p.Path)), exit) }
+	}
+	kv, err := pebblekv.OpenWithAbort(filepath.Join(p.Path, "state"), logger, abort)
+	if err != nil {
+		return Boundary{}, err
+	}
+	kv.ExpectMisses(partition.IDIndexes()...)
+	var logs raftstore.Logs = wallog.Logs{}
+	if c.LogStore == "bolt" {
+		logs = boltlog.Logs{}
+	}
+	var network peer.Network = peer.TCP{}
+	if c.TestClock {
+		network = noPeers{network}
+	}
+	return Boundary{
+		Exit:        exit,
+		Network:     network,
+		Listen:      func(address string) (net.Listener, error) { return net.Listen("tcp", address) },
+		Conns:       connections(),
+		KV:          kv,
+		Format:      kv.FollowLevel,
+		Logs:        logs,
+		Now:         time.Now,
+		SQL:         sqlite.Select,
+		Expressions: expressions(c),
+		OpenBucket:  s3store.Open,
+		OpenArchive: s3store.OpenArchive,
+		Brokers:     clients.All{},
+		Disk:        func() (free, total uint64) { return disk(p.Path) },
+	}, nil
+}
+
+// ForWorker returns the machine's network and disk for a worker node, which opens no stores.
+func ForWorker(p *Place) Boundary {
+	return Boundary{
+		Network: peer.TCP{},
+		Listen:  func(address string) (net.Listener, error) { return net.Listen("tcp", address) },
+		Disk:    func() (free, total uint64) { return disk(p.Path) },
+	}
+}
+
+// disk gives the free and the total bytes of the file system that holds a
+// directory. Without an answer nothing is taken to be short.
+func disk(dir string) (free, total uint64) {
+	var s syscall.Statfs_t
+	if err := syscall.Statfs(dir, &s); err != nil {
+		return 1 << 62, 1 << 62
+	}
+	return s.Bavail * uint64(s.Bsize), s.Blocks * uint64(s.Bsize)
+}
+
+// expressions returns what the API needs for the expressions of workflows.
+func expressions(c config.Config) *builtin.Expressions {
+	return builtin.NewExpressions(c.Subcommand(worker.BuiltinCommand))
+}

@@ -1,0 +1,46 @@
+//go:build wasip1
+
+package host
+
+import (
+	"log/slog"
+	"path/filepath"
+	"time"
+
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/sim/twin"
+)
+
+// Open opens the simulated world's twins: files on the host's disk, and
+// the network and the clock that the host keeps.
+func Open(_ config.Config, p *Place, _ *slog.Logger) (Boundary, error) {
+	kv, err := twin.OpenKV(filepath.Join(p.Path, "state"))
+	if err != nil {
+		return Boundary{}, err
+	}
+	network := twin.Network{}
+	gossip, err := twin.NewGossip(network, p.Seat.Entry().Port+2)
+	if err != nil {
+		return Boundary{}, err
+	}
+	return Boundary{
+		Network:      network,
+		Listen:       network.Listen,
+		Gossip:       gossip,
+		KV:           kv,
+		Logs:         twin.Logs{},
+		Now:          time.Now,
+		Disk:         twin.Room,
+		Exit:         twin.Fail,
+		WrapObserver: twin.Watch,
+		WrapMachine:  twin.Tell,
+	}, nil
+}
+
+// disk returns the free and the total bytes of the simulated disk.
+func disk(string) (free, total uint64) { return twin.Room() }
+
+// ForWorker returns the simulated network and disk for a worker node.
+func ForWorker(*Place) Boundary {
+	return Boundary{Network: twin.Network{}, Listen: twin.Network{}.Listen, Disk: twin.Room}
+}

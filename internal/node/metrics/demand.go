@@ -1,0 +1,72 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition"
+)
+
+// demandFigures exports the backlogs of the partitions that this node leads, and the demand if it
+// leads the meta group.
+type demandFigures struct {
+	node *ServerParts
+
+	calls, oldest, slots, demand, capacity figure
+}
+
+func newDemandFigures(n *ServerParts) *demandFigures {
+	return &demandFigures{
+		node:     n,
+		calls:    gaugeOf("flow_processor_calls", "Calls of a processor that are running, or runnable (waiting only for a slot). Reported by the partition's leader.", "processor", "state"),
+		oldest:   gaugeOf("flow_processor_oldest_runnable_seconds", "Longest wait of a runnable call that is next in its socket. Reported by the partition's leader.", "processor"),
+		slots:    gaugeOf("flow_processor_slots", "Slots that a processor wants, and slots that are placed for it. Reported by the meta group's leader.", "processor", "kind"),
+		demand:   gaugeOf("flow_scheduler_demand", "Resources that a scheduler's processors need. Reported by the meta group's leader, and absent while the value is unknown.", "scheduler", "resource"),
+		capacity: gaugeOf("flow_scheduler_capacity", "Resources that a scheduler's nodes offer. Reported by the meta group's leader.", "scheduler", "resource"),
+	}
+}
+
+func (f *demandFigures) Describe(to chan<- *prometheus.Desc) {
+	for _, one := range []figure{f.calls, f.oldest, f.slots, f.demand, f.capacity} {
+		to <- one.desc
+	}
+}
+
+func (f *demandFigures) Collect(to chan<- prometheus.Metric) {
+	f.ofPartitions(to)
+	if f.node.Replicas.LeadsMeta() {
+		f.ofController(to)
+	}
+}
+
+func (f *demandFigures) ofPartitions(to scrape) {
+	for _, r := range f.node.Replicas.All() {
+		if r.Partition == nil || !r.IsLeader() {
+			continue
+		}
+		_ = r.View(func(view kv.View, _ uint64) error { // a replica that cannot be read reports nothing
+			for _, b := range partition.Backlogs(view, f.node.Boundary.Now().UnixMicro()) {
+				to.put(f.calls, float64(b.Runnable), b.Name, "runnable")
+				to.put(f.calls, float64(b.Running), b.Name, "running")
+				to.put(f.oldest, float64(b.OldestRunnable)/1e6, b.Name)
+			}
+			return nil
+		})
+	}
+}
+
+func (f *demandFigures) ofController(to scrape) {
+	report := f.node.Demand.Latest()
+	for _, p := range report.GetProcessors() {
+		to.put(f.slots, float64(p.Wanted), p.Processor, "wanted")
+		to.put(f.slots, float64(p.Placed), p.Processor, "placed")
+	}
+	for _, s := range report.GetSchedulers() {
+		for resource, amount := range s.Capacity {
+			to.put(f.capacity, amount, s.Scheduler, resource)
+			if !s.Silent {
+				to.put(f.demand, s.Demand[resource], s.Scheduler, resource)
+			}
+		}
+	}
+}

@@ -1,0 +1,72 @@
+//go:build !wasip1
+
+package runner
+
+import (
+	"context"
+	"log/slog"
+	"path/filepath"
+
+	"github.com/elasticcode/flow/internal/code"
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/host"
+	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Open opens git repositories, and processes that run what they hold. trusts says whether whoever changes code that
+// runs as the node does may do everything.
+func Open(c config.Config, p *host.Place, isolation string, trusts func() bool, inputs BuildInputs, logger *slog.Logger) (Runtime, error) {
+	bounds := worker.Bounds{Memory: c.WorkerMemory, Processes: c.WorkerProcesses}
+	groups, err := worker.NewGroups(bounds, p.Path)
+	if err != nil {
+		return Runtime{}, err
+	}
+	if c.Installed != nil {
+		return openInstalled(c, p, groups, logger)
+	}
+	users, inherits := usersFor(c, p, isolation), variableFilter(c, p, trusts)
+	if users != nil {
+		users.Bind = groups.Builds()
+	}
+	as := func(apart bool) func(name string) bool {
+		return func(name string) bool { return inherits(name, apart) }
+	}
+	repositories, err := code.New(code.Config{Dir: filepath.Join(p.Path, "source"), Python: c.Python, Allow: c.Repositories, Deny: c.NoRepositories, Listed: inputs, Stored: inputs.ReadRepository, CodeStore: codeStores(inputs), BuildSecrets: buildSecrets(inputs), Inherit: as(false), Logger: logger})
+	if err != nil {
+		return Runtime{}, err
+	}
+	space := spaceFor(c, p, isolation)
+	if space != nil {
+		space.Bind = groups.Builds()
+		repositories = repositories.With(as(false), hiddenFileBuilds{space, buildLimits(bounds)})
+	}
+	from := sources{Source: repositories, apart: repositories.With(as(true), isolatedBuilds{users, buildLimits(bounds)}).WithoutDebugging(), isolation: isolation}
+	if err := worker.BecomeSubreaper(); err != nil {
+		logger.Warn("cannot adopt orphaned processes; they may outlive their workers", "error", err)
+	}
+	launcher, err := worker.New(worker.Config{Watchdog: c.Watchdog, Dir: filepath.Join(p.Path, "workers"), Users: users, Space: space, Groups: groups, Inherit: inherits, API: p.API, Relay: c.TestRelay, Logger: logger})
+	if err != nil {
+		return Runtime{}, err
+	}
+	workers := newWorkers(starter(c, launcher))
+	workers.logger, workers.AnnounceShutdown = logger, launcher.AnnounceShutdown
+	opened := Runtime{Source: from, Workers: workers, Close: launcher.Close, SecretFor: code.SecretFor, Pack: repositories.Pack}
+	if c.TestRelay != "" {
+		opened.Source = relayedSource{from, from, c.Watchdog[0]}
+	}
+	return opened, nil
+}
+
+// starter returns the function that starts a worker with a launcher.
+func starter(c config.Config, launcher *worker.Launcher) startWorker {
+	gpus := c.Gpus()
+	return func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error) {
+		config.ExposeUnits(&env, gpus)
+		if worker.Shares(env) {
+			return launcher.Join(env, events)
+		}
+		env.Sharing = nil
+		return launcher.Start(ctx, env, events)
+	}
+}

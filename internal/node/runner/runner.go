@@ -1,0 +1,44 @@
+// Package runner connects a node's agent to builds and worker processes. It applies isolation,
+// provides and masks secrets, and checks manifests. Servers and worker nodes both use it.
+package runner
+
+import (
+	"context"
+	"strings"
+
+	"github.com/elasticcode/flow/actors/agent"
+	"github.com/elasticcode/flow/internal/api/backend"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// Runtime is where functions come from, and what runs them.
+type Runtime struct {
+	Source  Source
+	Workers Workers
+	Close   func() error
+	// SecretFor returns the name of the secret with which a list reads a repository, or "".
+	SecretFor func(list []*messages.Repository, repository string) string
+	// Pack is source.Source.Pack, or nil if the node reads no repositories.
+	Pack func(ctx context.Context, repository, commit string, fetch bool) ([]byte, error)
+}
+
+// Source reads repositories, for the API and for the workers.
+type Source interface {
+	backend.Source
+	agent.Environments
+}
+
+// VariablesOf resolves secrets that are given as VARIABLE=NAME, and returns them by variable.
+func VariablesOf(ctx context.Context, secrets []string, secret func(context.Context, string) (string, error)) (map[string]string, error) {
+	all := map[string]string{}
+	for _, text := range secrets {
+		variable, _, _ := strings.Cut(text, "=")
+		value, err := secret(ctx, model.SecretIn(text))
+		if err != nil {
+			return nil, err
+		}
+		all[variable] = value
+	}
+	return all, nil
+}

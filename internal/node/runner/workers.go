@@ -1,0 +1,176 @@
+package runner
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/elasticcode/flow/actors/agent"
+	"github.com/elasticcode/flow/internal/worker"
+	"github.com/elasticcode/flow/messages"
+)
+
+// process is a worker as package worker has it.
+type process interface {
+	Send(...worker.Work) error
+	Recall() int
+	Resume()
+	Appended(call messages.CallID, attempt uint32)
+	Terminate(grace time.Duration)
+	Kill()
+	Fence(deadline time.Time)
+	PID() int
+	Dir() string
+	Used() (memory int64, cpu time.Duration)
+	Printed(*messages.PrintedQuery) *messages.PrintedAnswer
+}
+
+// startWorker starts a worker as package worker does.
+type startWorker func(ctx context.Context, env messages.Environment, events func(...worker.Event)) (process, error)
+
+// Workers gives the actors what a launcher starts, in the actors' words.
+type Workers struct {
+	start  startWorker
+	logger *slog.Logger
+	Alive  *atomic.Int64 // processes that were started and have not ended
+	// Variables gives the values of a processor's secrets, by the variables that functions find them in.
+	Variables func(ctx context.Context, secrets []string) (map[string]string, error)
+	// AnnounceShutdown tells functions when the node will interrupt them.
+	AnnounceShutdown func(deadline time.Time)
+	// Level returns the network's feature level. It is nil in tests that need none.
+	Level func() uint32
+	// Token gives what a processor's functions show to the API, until end is called. nil: they need nothing.
+	Token func(processor, shared string) (token string, end func())
+	// ownProgram is set on an external node with a Go program.
+	ownProgram bool
+}
+
+// equip gives a worker that is about to start its secrets and its token. end takes the token back.
+func (w Workers) equip(ctx context.Context, env *messages.Environment) (end func(), err error) {
+	if w.Variables == nil {
+		return func() {}, nil
+	}
+	if env.Variables, err = w.Variables(ctx, env.Secrets); err != nil {
+		return nil, err
+	}
+	if env.Files, err = w.Variables(ctx, env.SecretFiles); err != nil || w.Token == nil {
+		return func() {}, err
+	}
+	shared := ""
+	if env.Sharing != nil && w.ownProgram {
+		shared = env.Commit // its one process can outlast a change of the settings
+	} else if env.Sharing != nil {
+		shared = env.Sharing.Code
+	}
+	env.Variables["FLOW_TOKEN"], end = w.Token(env.Processor, shared)
+	env.Closed = true
+	return end, nil
+}
+
+func newWorkers(start startWorker) Workers {
+	return Workers{start: start, logger: slog.New(slog.DiscardHandler), Alive: new(atomic.Int64), AnnounceShutdown: func(time.Time) {}}
+}
+
+func (w Workers) Start(ctx context.Context, env messages.Environment, events func(...agent.Event)) (agent.Worker, error) {
+	end, err := w.equip(ctx, &env)
+	if err != nil {
+		return nil, err
+	}
+	env.LogMarks = w.Level != nil && w.Level() >= messages.LevelLogMarks
+	masked := maskOf(env.Variables, env.Files)
+	w.Alive.Add(1)
+	p, err := w.start(ctx, env, func(some ...worker.Event) {
+		all := make([]agent.Event, 0, len(some))
+		for _, e := range some {
+			e = masked.event(e)
+			if shared, ok := e.(worker.SharedOutput); ok {
+				w.logger.Info("output of concurrent calls", "module", env.Module, "output", string(shared.Text))
+				continue
+			}
+			if stray, ok := e.(worker.Stray); ok {
+				w.logger.Warn("uncaught error outside of a running call", "module", env.Module, "call", stray.Call, "error", stray.Error)
+				continue
+			}
+			if ready, ok := e.(worker.Ready); ok && env.App == "" && env.Manifest != "" {
+				manifest, err := readModuleManifest(&env, ready.Manifest, masked)
+				all = append(all, agent.Ready{Manifest: manifest, Err: err})
+				continue
+			}
+			if ready, ok := e.(worker.Ready); ok && ready.Manifest != "" {
+				manifest, err := w.readFirstFrame(ready.Manifest, masked)
+				all = append(all, agent.Ready{Manifest: manifest, Err: err})
+				continue
+			}
+			all = append(all, eventOf(e))
+			if _, ended := e.(worker.Exited); ended {
+				w.Alive.Add(-1)
+				end()
+			}
+		}
+		if len(all) > 0 {
+			events(all...)
+		}
+	})
+	if err != nil {
+		w.Alive.Add(-1)
+		end()
+		return nil, err
+	}
+	return workerProcess{p, masked}, nil
+}
+
+// readFirstFrame returns the manifest that an app's worker has reported.
+func (w Workers) readFirstFrame(text string, masked *mask) (_ *messages.Manifest, err error) {
+	if w.ownProgram {
+		if text, err = worker.CheckSDK(text); err != nil {
+			return nil, err
+		}
+	}
+	return readManifest(text, masked)
+}
+
+type workerProcess struct {
+	process
+	masked *mask
+}
+
+func (p workerProcess) Printed(q *messages.PrintedQuery) *messages.PrintedAnswer {
+	return p.masked.printed(p.process.Printed(q))
+}
+
+func (p workerProcess) Send(some ...agent.Work) error {
+	all := make([]worker.Work, len(some))
+	for i, w := range some {
+		all[i] = worker.Work{Call: w.Call, Attempt: w.Attempt, Function: w.Function,
+			Arguments: w.Arguments, Socket: w.Socket, Tracking: w.Tracking, Trace: w.Trace,
+			Maps: w.Maps, ReadMap: w.ReadMap,
+			Tries: w.Tries, Crashes: w.Crashes, Lost: w.Lost, MaxRetries: w.MaxRetries,
+			Kind: w.Kind, ActorID: w.ActorID, Subject: w.Subject, State: w.State, StateTag: w.StateTag, Checkpoint: w.Checkpoint, Turn: w.Turn,
+			RunAhead: w.RunAhead, After: w.After, SlowLoad: w.SlowLoad, Memory: w.Memory,
+			Blobs: w.Blobs, Inputs: w.Inputs, ImmediateAnswers: w.ImmediateAnswers, TimeLimit: w.TimeLimit, LimitStart: w.LimitStart}
+	}
+	return p.process.Send(all...)
+}
+
+func eventOf(e worker.Event) agent.Event {
+	switch e := e.(type) {
+	case worker.Begun:
+		return agent.Begun{Call: e.Call, Attempt: e.Attempt}
+	case worker.Lends:
+		return agent.Lends{}
+	case worker.Wants:
+		return agent.Wants{}
+	case worker.Append:
+		return agent.Append(e)
+	case *worker.Done:
+		return (*agent.Done)(e)
+	case worker.Exited:
+		exited := agent.Exited{Reason: e.Reason, Tail: e.Tail, Log: e.Log, Spared: e.Spared, Excess: e.Excess}
+		for _, d := range e.Unfinished {
+			exited.Unfinished = append(exited.Unfinished, (*agent.Done)(d))
+		}
+		return exited
+	}
+	return agent.Ready{}
+}

@@ -1,0 +1,44 @@
+package workernode
+
+import (
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestOnlyABrokenFirstLoadStopsAnExternalNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		w := &workerNode{log: slog.New(slog.NewTextHandler(&log, nil)), broken: make(chan error, 1)}
+		ended := w.onLoad()
+		time.Sleep(slowLoad)
+		if synctest.Wait(); !strings.Contains(log.String(), "still loading") {
+			t.Errorf("a slow load has logged %q", &log)
+		}
+		if ended(messages.Errorf(messages.Unavailable, "read secret", "", "no server")); len(w.broken) > 0 {
+			t.Error("an outage stops the node")
+		}
+		w.onLoad()(errors.New("ImportError"))
+		<-w.broken
+		w.onLoad()(nil)
+		if w.onLoad()(errors.New("ImportError")); len(w.broken) > 0 {
+			t.Error("a bad variable stops a node that serves")
+		}
+	})
+}
+
+func TestExternalNodeRefusesAnOlderNetwork(t *testing.T) {
+	w := &workerNode{config: config.Config{External: new(messages.ExternalCode)}}
+	if err := w.checkExternalLevel(messages.LevelExternal - 1); !errors.As(err, new(permanent)) {
+		t.Errorf("got %v", err)
+	}
+	if err := w.checkExternalLevel(0); err == nil || errors.As(err, new(permanent)) {
+		t.Errorf("while the network starts, got %v", err)
+	}
+}
