@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/node/query"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
@@ -210,14 +211,15 @@ func (w *world) Query(ctx context.Context, q *messages.QueryRequest) (*messages.
 	if q.Index > g.index {
 		return nil, messages.Errorf(messages.Unavailable, "query", "", "index %d is not applied yet", q.Index)
 	}
-	if w.OnQuery == nil {
-		return query(g.state, g.index, w.now, q)
+	var view kv.View = g.state
+	if w.OnQuery != nil {
+		var err error
+		if view, err = w.OnQuery(q, g.state); err != nil {
+			return nil, err
+		}
 	}
-	view, err := w.OnQuery(q, g.state)
-	if err != nil {
-		return nil, err
-	}
-	return query(view, g.index, w.now, q)
+	response := &messages.QueryResponse{Index: g.index}
+	return response, query.Dispatch(view, q, response, w.now)
 }
 
 func (w *world) View(_ context.Context, read func(kv.View, uint64) error) error {
