@@ -36,7 +36,7 @@ if lint --build-tags $tags --new-from-rev= --uniq-by-line=false ./... | grep '(g
 checked "$(files -tags $tags ./...)"
 
 # The portable node replaces files in three packages. It leaves the helpers of Linux's code unused.
-portable=(./internal/worker ./internal/code ./internal/api/guard)
+portable=(./internal/worker ./internal/code/diskcache ./internal/api/guard)
 lint --build-tags portable,grpcnotrace --disable unused "${portable[@]}"
 checked "$(files -tags portable,grpcnotrace "${portable[@]}")"
 

@@ -15,8 +15,8 @@ import (
 // uiPackage embeds the built web UI, which bundles npm packages.
 const uiPackage = "github.com/elasticcode/flow/ui"
 
-// sourcePackage embeds Babel's parser.
-const sourcePackage = "github.com/elasticcode/flow/internal/code"
+// nodejsPackage embeds Babel's parser.
+const nodejsPackage = "github.com/elasticcode/flow/internal/code/nodejs"
 
 // licenseName matches names such as LICENSE, LICENSE.MPL-2.0 and NOTICE.txt.
 var licenseName = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice|patents)([.-].*)?$`)
@@ -52,7 +52,7 @@ func notices(t target) ([]byte, error) {
 		}
 		all = append(all, bundled...)
 	}
-	if strings.Contains(packages, sourcePackage+"\t") {
+	if strings.Contains(packages, nodejsPackage+"\t") {
 		all = append(all, component{name: "@babel/parser", source: "npm pack @babel/parser", root: filepath.Join("internal", "code", "nodejs", "babel")})
 	}
 	return formatNotices(t.program, all)

@@ -7,17 +7,20 @@ import (
 
 	"github.com/go-git/go-git/v5/plumbing/object"
 
+	"github.com/elasticcode/flow/internal/code/golang"
+	"github.com/elasticcode/flow/internal/code/module"
+	"github.com/elasticcode/flow/internal/code/nodejs"
 	"github.com/elasticcode/flow/messages"
 )
 
 // findApp returns the first module that an app's target names. Its location determines the search
 // path and the requirements. Only a worker can find the app's other modules.
-func findApp(tree *object.Tree, p *messages.Processor) (module, error) {
+func findApp(tree *object.Tree, p *messages.Processor) (module.Module, error) {
 	if p.GetApp() == messages.AppGo {
-		return findGoApp(tree, p.GetModule())
+		return golang.FindApp(tree, p.GetModule())
 	}
 	if p.GetApp() == messages.AppNodeJS {
-		return findNodeApp(codeFiles(tree), p.GetModule())
+		return nodejs.FindApp(codeFiles(tree), p.GetModule())
 	}
 	name, _, _ := strings.Cut(p.GetModule(), ",")
 	name, _, _ = strings.Cut(strings.TrimSpace(name), ":")
@@ -25,8 +28,8 @@ func findApp(tree *object.Tree, p *messages.Processor) (module, error) {
 		files := codeFiles(tree)
 		first := firstMatch(name, files)
 		if first == "" {
-			return module{}, messages.Errorf(messages.NotFound, "find app", name, "no module in the repository matches this pattern").
-				WithHint("* stands for one part of a dotted name; available: %s", list(name, files))
+			return module.Module{}, messages.Errorf(messages.NotFound, "find app", name, "no module in the repository matches this pattern").
+				WithHint("* stands for one part of a dotted name; available: %s", module.ListNearest(name, files))
 		}
 		name = first
 	}
@@ -42,8 +45,8 @@ func findApp(tree *object.Tree, p *messages.Processor) (module, error) {
 			return dependency, nil
 		}
 	}
-	if err == nil && found.language != messages.Python {
-		return module{}, messages.Errorf(messages.Invalid, "find app", name, "%s is not a Python module", found.file).WithHint("deploy it with --module; for Node.js, --app takes files, such as 'src/tasks/*.ts'")
+	if err == nil && found.Language != messages.Python {
+		return module.Module{}, messages.Errorf(messages.Invalid, "find app", name, "%s is not a Python module", found.File).WithHint("deploy it with --module; for Node.js, --app takes files, such as 'src/tasks/*.ts'")
 	}
 	return found, err
 }
@@ -65,7 +68,7 @@ func AppName(kind, target string) string {
 func firstMatch(pattern string, files []string) (name string) {
 	wanted, nearest := strings.Split(pattern, "."), 0
 	for _, file := range files {
-		stem, language := stemOf(file)
+		stem, language := module.StemOf(file)
 		parts := strings.Split(stem, "/")
 		depth := len(parts) - len(wanted)
 		if language != messages.Python || depth < 0 || name != "" && depth >= nearest {

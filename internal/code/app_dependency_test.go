@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -22,10 +23,10 @@ func TestAnAppCanComeFromADependency(t *testing.T) {
 		{messages.AppPython, map[string]string{"pyproject.toml": ""}, ""},
 		{messages.AppCelery, map[string]string{"pyproject.toml": table, "product/__init__.py": ""}, ""},
 	} {
-		p := newRepository(t, c.files).processor("product.jobs.app")
+		p := codetest.NewRepository(t, c.files).Processor("product.jobs.app")
 		p.App = c.kind
 		if _, _, err := s.Inspect(t.Context(), p); c.root == "" || err != nil {
-			refused(t, err, messages.NotFound)
+			codetest.WantError(t, err, messages.NotFound)
 		}
 		if c.root == "" {
 			continue

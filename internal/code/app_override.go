@@ -2,19 +2,16 @@ package code
 
 import (
 	"context"
-	"regexp"
-	"slices"
-	"strings"
 
+	"github.com/elasticcode/flow/internal/code/module"
+	"github.com/elasticcode/flow/internal/code/nodejs"
+	"github.com/elasticcode/flow/internal/code/python"
 	"github.com/elasticcode/flow/messages"
 )
 
-// takesSelf matches the source code of a Python method.
-var takesSelf = regexp.MustCompile(`(?m)^(async\s+)?def\s+\w+\(\s*self\b`)
-
 // checkAppOverrides checks that each override of an app is one function. Only a worker can tell
 // whether the app has that function.
-func (s *Source) checkAppOverrides(ctx context.Context, p *messages.Processor, m module) error {
+func (s *Source) checkAppOverrides(ctx context.Context, p *messages.Processor, m module.Module) error {
 	if len(p.GetOverrides()) == 0 {
 		return nil
 	}
@@ -39,55 +36,16 @@ func (s *Source) checkAppOverrides(ctx context.Context, p *messages.Processor, m
 		case reason != "":
 			return refuse("cannot parse the source code: %s", reason)
 		case len(found) != 1:
-			return refuse("the new code must define only the function that you are replacing, but it defines: %s", list(o.GetFunction(), namesOf(found)))
+			return refuse("the new code must define only the function that you are replacing, but it defines: %s", module.ListNearest(o.GetFunction(), module.FunctionNames(found)))
 		}
 	}
 	return nil
 }
 
 // definedBy returns the functions in an override of an app, or the reason why it cannot be parsed.
-func definedBy(ctx context.Context, code language, m module, text string) ([]*messages.Function, string, error) {
-	if l, ok := code.(nodejs); ok {
-		return parsedFunctions(m, func() ([]byte, error) { return l.read(ctx, []byte(text), m.file, "defined") })
+func definedBy(ctx context.Context, code language, m module.Module, text string) ([]*messages.Function, string, error) {
+	if l, ok := code.(nodejs.Language); ok {
+		return l.ParseOverride(ctx, m, text)
 	}
-	if takesSelf.MatchString(text) {
-		text = inActor("Actor", text)
-	}
-	return code.(python).parseFunctions(ctx, m, []byte(text)) // an app has no other language
-}
-
-// overrideInApp applies the overrides of one module of a Node.js app. The functions have their names
-// within that module. An override without tags keeps the kind and settings of its function.
-func (l nodejs) overrideInApp(ctx context.Context, m module, functions []*messages.Function, overrides []*messages.Override) ([]*messages.Function, error) {
-	var own []*messages.Override
-	for _, o := range overrides {
-		// The name may belong to another module whose name starts with this one's.
-		if name, ok := strings.CutPrefix(o.GetFunction(), m.name+"."); ok && slices.Contains(namesOf(functions), name) {
-			own = append(own, &messages.Override{Function: name, Code: o.GetCode()})
-		}
-	}
-	replaced, err := override(m, slices.Clone(functions), own, "Node.js "+l.Version, func(text []byte) ([]*messages.Function, string, error) {
-		return definedBy(ctx, l, m, string(text))
-	})
-	for i, f := range replaced {
-		if old := functions[i]; f != old {
-			if f.Code = ""; len(f.Settings) == 0 { // the model has the code
-				f.Settings = old.Settings
-			}
-			if f.Kind == messages.FunctionKind_FUNCTION_PLAIN && old.Kind.Durable() {
-				f.Kind = old.Kind
-			}
-		}
-	}
-	return replaced, err
-}
-
-// checkOverridden returns an error for an override of a function that a Node.js app does not have.
-func checkOverridden(functions []*messages.Function, overrides []*messages.Override) error {
-	for _, o := range overrides {
-		if !slices.Contains(namesOf(functions), o.GetFunction()) {
-			return messages.Errorf(messages.NotFound, "read code", "function "+o.GetFunction(), `"<code of %s>" replaces a function that the app does not have`, o.GetFunction())
-		}
-	}
-	return nil
+	return code.(python.Language).ParseOverride(ctx, m, text) // an app has no other language
 }

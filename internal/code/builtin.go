@@ -1,7 +1,6 @@
 package code
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
@@ -29,15 +28,7 @@ func (s *Source) inspectBuiltin(ctx context.Context, p *messages.Processor, name
 	case name == catalog.Expr: // it does no I/O, and every workflow may need it
 		return catalog.Commit(name), functions, nil
 	}
-	var list []*messages.Repository
-	if s.config.Listed != nil {
-		var err error
-		if list, err = s.config.Listed.Repositories(ctx); err != nil {
-			return "", nil, err
-		}
-	}
-	at := origin{name: p.Gitrepo}
-	return catalog.Commit(name), functions, cmp.Or(s.rules.admitOrigin(at, p.Gitrepo), rulesOf(list).admitOrigin(at, p.Gitrepo))
+	return catalog.Commit(name), functions, s.mirrors.AdmitBuiltin(ctx, p.Gitrepo)
 }
 
 // prepareBuiltin returns the environment of a built-in source, which needs no files.

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -22,7 +24,7 @@ type fakeCodeStore struct {
 func newCodeStore() *fakeCodeStore { return &fakeCodeStore{records: map[string][]byte{}} }
 
 func (f *fakeCodeStore) connect(s *Source) *Source {
-	s.config.CodeStore = func(context.Context) CodeStore { return f.serve }
+	s.codeStore = func(context.Context) CodeStore { return f.serve }
 	return s
 }
 
@@ -37,13 +39,6 @@ func (f *fakeCodeStore) serve(_ context.Context, r *messages.CodeRequest) (*mess
 	return &messages.StoredCode{Packages: f.records[key], PackSize: uint64(len(f.pack)), Pack: rest[:min(len(rest), 100)]}, nil
 }
 
-// deploy adds a commit, and returns a processor that has resolved to it.
-func (r *repository) deploy(module string, files map[string]string) *messages.Processor {
-	p := r.processor(module)
-	p.ResolvedCommit, p.CommitLevel = r.commit("deployed", files), messages.LevelStoredCode
-	return p
-}
-
 func wantWarning(t *testing.T, e messages.Environment, want string) {
 	t.Helper()
 	if got := strings.Join(e.Warnings, "\n"); (got == "") != (want == "") || !strings.Contains(got, want) {
@@ -53,8 +48,8 @@ func wantWarning(t *testing.T, e messages.Environment, want string) {
 
 func TestPackReplacesAMissingRepository(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"pkg/m.py": "x = 1", "a/same": "x", "b/same": "x"})
-	p, store := r.deploy("pkg.m", map[string]string{"pkg/m.py": "x = 2"}), newCodeStore()
+	r := codetest.NewRepository(t, map[string]string{"pkg/m.py": "x = 1", "a/same": "x", "b/same": "x"})
+	p, store := r.Deploy("pkg.m", map[string]string{"pkg/m.py": "x = 2"}), newCodeStore()
 	if pack, err := newSource(t).Pack(t.Context(), p.Gitrepo, p.ResolvedCommit, false); pack != nil || err != nil {
 		t.Fatalf("without fetching, got %d bytes and the error %v", len(pack), err)
 	}
@@ -62,14 +57,14 @@ func TestPackReplacesAMissingRepository(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	os.RemoveAll(r.dir)
+	os.RemoveAll(r.Dir)
 	s := store.connect(newSource(t))
 	_, err = s.Prepare(t.Context(), p, nil)
-	refused(t, err, messages.NotFound, "read repository")
+	codetest.WantError(t, err, messages.NotFound, "read repository")
 
 	store.pack = pack[:len(pack)/2]
 	_, err = s.Prepare(t.Context(), p, nil)
-	refused(t, err, messages.NotFound, "cannot read the network's copy")
+	codetest.WantError(t, err, messages.NotFound, "cannot read the network's copy")
 
 	for _, store.pack = range [][]byte{pack, nil} { // the node keeps its copy
 		e, err := s.Prepare(t.Context(), p, nil)
@@ -80,24 +75,24 @@ func TestPackReplacesAMissingRepository(t *testing.T) {
 			t.Errorf("a build would see the history %q: %v", out, err)
 		}
 	}
-	s.config.Listed = fixedList{{Pattern: "*", Deny: true}}
+	s.mirrors.Listed = codetest.FixedList{{Pattern: "*", Deny: true}}
 	_, err = s.Prepare(t.Context(), p, nil)
-	refused(t, err, messages.Denied)
+	codetest.WantError(t, err, messages.Denied)
 }
 
 func TestCommitWithoutAPackGetsAWarning(t *testing.T) {
 	t.Parallel()
-	_, pointer := pointerTo("content")
+	_, pointer := codetest.LFSPointer("content")
 	large := map[string]string{}
 	for i := range messages.MaxPackedFiles >> 20 {
 		large[strings.Repeat("f", i+1)] = strings.Repeat("0", 1<<20)
 	}
 	for want, files := range map[string]map[string]string{"submodules": nil, "Git LFS": {"model": pointer}, "larger than 64 MiB": large} {
-		r := newRepository(t, map[string]string{"m.py": "x = 1"})
+		r := codetest.NewRepository(t, map[string]string{"m.py": "x = 1"})
 		if files == nil {
-			r.submodule("vendored", strings.Repeat("1", 40))
+			r.Submodule("vendored", strings.Repeat("1", 40))
 		}
-		p, s := r.deploy("m", files), newCodeStore().connect(newSource(t))
+		p, s := r.Deploy("m", files), newCodeStore().connect(newSource(t))
 		e, err := s.Prepare(t.Context(), p, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -115,8 +110,8 @@ func TestPythonBuildsUseTheRecordedVersions(t *testing.T) {
 	t.Setenv("PIP_NO_INDEX", "1")
 	t.Setenv("PIP_FIND_LINKS", wheels)
 	t.Setenv("PIP_CONFIG_FILE", os.DevNull)
-	r := newRepository(t, map[string]string{"m.py": "from tax import version"})
-	p := r.deploy("m", map[string]string{"requirements.txt": "shop-tax"})
+	r := codetest.NewRepository(t, map[string]string{"m.py": "from tax import version"})
+	p := r.Deploy("m", map[string]string{"requirements.txt": "shop-tax"})
 	want := func(s *Source, version, warning string) {
 		t.Helper()
 		e, err := s.Prepare(t.Context(), p, nil)
@@ -144,16 +139,16 @@ func TestPythonBuildsUseTheRecordedVersions(t *testing.T) {
 	os.Remove(filepath.Join(wheels, "Shop_Tax-1-py3-none-any.whl"))
 	s := store.connect(newSource(t))
 	want(s, "2", "shop-tax 2 instead of 1, because the recorded versions cannot be installed")
-	p = r.deploy("m", map[string]string{"README": "a new commit has its own record"})
+	p = r.Deploy("m", map[string]string{"README": "a new commit has its own record"})
 	want(s, "2", "")
 }
 
 func TestNpmBuildsUseTheRecordedVersions(t *testing.T) {
 	t.Parallel()
 	store := newCodeStore()
-	p := newRepository(t, map[string]string{"jobs.js": "exports.f = () => require('tax')"}).deploy("jobs", map[string]string{"package.json": `{"dependencies":{"tax":"*"}}`})
+	p := codetest.NewRepository(t, map[string]string{"jobs.js": "exports.f = () => require('tax')"}).Deploy("jobs", map[string]string{"package.json": `{"dependencies":{"tax":"*"}}`})
 	p.CommitLevel = 0
-	for i, build := range []string{"first", "later", "concurrent", "interrupted"} {
+	for i, command := range []string{"first", "later", "concurrent", "interrupted"} {
 		registry, s := newRegistry(t)
 		registry.publish(t, "tax", "1.0.0", `"dependencies":{"rate":"*"},`, "module.exports = require('rate')")
 		registry.publish(t, "unrelated", "1.0.0", "", "")
@@ -161,7 +156,7 @@ func TestNpmBuildsUseTheRecordedVersions(t *testing.T) {
 			registry.publish(t, "rate", "2.0.0", "", "module.exports = 2")
 		}
 		want, warning := "1", ""
-		if store.late = build == "concurrent"; build == "interrupted" {
+		if store.late = command == "concurrent"; command == "interrupted" {
 			want, warning = "2", "rate 2.0.0 instead of 1.0.0"
 			registry.setFault(func(w http.ResponseWriter, r *http.Request, count int) bool {
 				fails := r.URL.Path == "/tax" && count == 1
@@ -173,10 +168,10 @@ func TestNpmBuildsUseTheRecordedVersions(t *testing.T) {
 		}
 		e, got := prepareAndCall(t, store.connect(s), p)
 		if wantWarning(t, e, warning); got != want {
-			t.Errorf("the %s build has version %s, want %s", build, got, want)
+			t.Errorf("the %s build has version %s, want %s", command, got, want)
 		}
-		if exists(os.DirFS(e.Dir), "node_modules/unrelated", "index.js") {
-			t.Errorf("the %s build installed a package that nothing requires", build)
+		if build.Exists(os.DirFS(e.Dir), "node_modules/unrelated", "index.js") {
+			t.Errorf("the %s build installed a package that nothing requires", command)
 		}
 		for key, record := range store.records {
 			if i == 0 && string(record) != "node_modules/rate 1.0.0\nnode_modules/tax 1.0.0" {

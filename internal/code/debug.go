@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/elasticcode/flow/internal/code/gitrepo"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -25,7 +26,7 @@ func (s *Source) WithoutDebugging() *Source {
 // because it must not reach the developer's files.
 func (s *Source) debugSession(p *messages.Processor, commit string) *messages.DebugSession {
 	store, err := url.Parse(p.GetGitrepo())
-	if err != nil || !IsDevelopment(p.GetGitrepo()) || s.noDebugging || p.GetApart() || p.GetUseContainer() {
+	if err != nil || !gitrepo.IsDevelopment(p.GetGitrepo()) || s.noDebugging || p.GetApart() || p.GetUseContainer() {
 		return nil
 	}
 	session := new(messages.DebugSession)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -20,17 +21,17 @@ func TestSavesShareAnInstalledPackage(t *testing.T) {
 	t.Setenv("PIP_FIND_LINKS", wheels)
 	t.Setenv("UV_FIND_LINKS", wheels)
 	project := strings.Replace(built("hatchling", "hatchling.build"), `"little`, `"elasticcode==0.2.0", "pyfi @ file:///laptop/pyfi-0.2.0-py3-none-any.whl", "little`, 1)
-	s, r := newSource(t), newRepository(t, map[string]string{"src/pkg/__init__.py": "", "pyproject.toml": project})
+	s, r := newSource(t), codetest.NewRepository(t, map[string]string{"src/pkg/__init__.py": "", "pyproject.toml": project})
 	store := filepath.Join(t.TempDir(), "elasticflow", "dev")
 	if err := os.MkdirAll(store, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(r.dir, store+"/r"); err != nil {
+	if err := os.Symlink(r.Dir, store+"/r"); err != nil {
 		t.Fatal(err)
 	}
 	save := func(name, text string) messages.Environment {
-		p := r.processor("pkg.m")
-		p.Gitrepo, p.ResolvedCommit = "file://"+store+"/r", r.commit("save", map[string]string{name: text})
+		p := r.Processor("pkg.m")
+		p.Gitrepo, p.ResolvedCommit = "file://"+store+"/r", r.Commit("save", map[string]string{name: text})
 		e, err := s.Prepare(t.Context(), p, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -51,37 +52,5 @@ func TestSavesShareAnInstalledPackage(t *testing.T) {
 	}
 	if save("pyproject.toml", project+"# changed\n").Interpreter == first.Interpreter {
 		t.Error("changed metadata got no new environment")
-	}
-}
-
-func TestPathsOfTheDevelopersMachineAreIgnored(t *testing.T) {
-	dir := t.TempDir()
-	for line, ignored := range map[string]bool{
-		"elasticcode @ file:///laptop/elasticcode-0.3.0-py3-none-any.whl#sha256=ab": true,
-		"elasticcode_cli @ file:///C:/My%20Files/cli.whl":                           true,
-		"../dist/elasticcode-0.3.0-py3-none-any.whl \\\n--hash=sha256:ab":           true,
-		"My_Shop @ file:///laptop/shop":                                             true,
-		"# Editable install with no version control (my-shop==1)\n-e /laptop/shop":  true,
-		"elasticcode @ file://" + dir:                                               false,
-		"helper @ file:///laptop/helper":                                            false,
-	} {
-		if got := stripComments(withoutFrozenPaths(line+"\nsix\n", dir, "my-shop")); (got == "six") != ignored {
-			t.Errorf("%s: got %q", line, got)
-		}
-	}
-	got := withoutOwnPaths("dependencies = [\n  \"elasticcode-cli\",\n]\n[tool.uv.sources]\nelasticcode-cli = { path = \"../cli.whl\" }\n", dir)
-	if want := "dependencies = [\n  \"elasticcode\",\n]\n[tool.uv.sources]\n\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestPinOfAnEarlierReleaseIsSatisfied(t *testing.T) {
-	for requirement, want := range map[string]string{
-		"elasticcode": "0.4.0", "elasticcode>=0.2": "0.4.0", "elasticcode==0.5.0": "0.4.0", "my-elasticcode==0.2.0": "0.4.0",
-		"elasticcode==0.2.0": "0.2.0", "elasticcode<0.3": "0.2.0", "six\nElasticCode[celery] ~= 0.3.1": "0.3.1", "requires=['elasticcode (>=0.3,<0.4)']": "0.3",
-	} {
-		if got := compatibleVersion("0.4.0", requirement); got != want {
-			t.Errorf("%s: got %s, want %s", requirement, got, want)
-		}
 	}
 }

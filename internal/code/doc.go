@@ -1,6 +1,10 @@
-// Package code turns what a processor says of its code into code that can run: git reference to commit, commit to checkout, checkout to environment.
+// Package code turns a processor's settings into code that can run. It resolves a git reference to a
+// commit, checks that commit out, and builds its environment.
 //
-// Everything it keeps lies in one directory, shared by all processors of a
-// node, and is built once: mirrors of repositories, checkouts of commits and
-// Python environments. DESIGN.md tells how environments are built.
+// This package finds a processor's module, chooses its language, and runs these steps in order. It
+// also finds code that is already on the machine. Package gitrepo reads repositories, and packages
+// python, nodejs, golang and shell each handle one language.
+//
+// All processors of a node share one directory, in which everything is built once. DESIGN.md
+// describes the packages and the builds.
 package code

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -49,21 +51,21 @@ func TestDockerIsTheFallbackForPodman(t *testing.T) {
 		}
 	}
 	t.Setenv("PATH", dir+":/usr/bin:/bin")
-	e, err := findEngine(t.Context())
-	if want := fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid()); err != nil || e.path != filepath.Join(dir, "docker") || e.user != want {
+	e, err := build.FindEngine(t.Context())
+	if want := fmt.Sprintf("%d:%d", os.Getuid(), os.Getgid()); err != nil || e.Path != filepath.Join(dir, "docker") || e.User != want {
 		t.Fatalf("it is %+v %v", e, err)
 	}
 	for range 2 {
-		if image, err := e.pin(t.Context(), "shop/orders:7"); err != nil || image != "shop/orders@sha256:bb" {
+		if image, err := e.Pin(t.Context(), "shop/orders:7"); err != nil || image != "shop/orders@sha256:bb" {
 			t.Errorf("the image is %q %v", image, err)
 		}
 	}
 	for _, name := range []string{"localhost/orders:7", "sha256:aa"} { // a copy of such an image has only the same ID
-		if image, err := e.pin(t.Context(), name); err != nil || image != "sha256:aa" {
+		if image, err := e.Pin(t.Context(), name); err != nil || image != "sha256:aa" {
 			t.Errorf("%s is pinned as %q %v", name, image, err)
 		}
 	}
-	log, err := os.ReadFile(e.path + ".log")
+	log, err := os.ReadFile(e.Path + ".log")
 	if err != nil || strings.Count(string(log), "pull --quiet shop/orders:7\n") != 1 {
 		t.Errorf("docker was asked: %s%v", log, err)
 	}
@@ -71,7 +73,7 @@ func TestDockerIsTheFallbackForPodman(t *testing.T) {
 
 // The build uses a writable copy. A project that cannot be installed runs from its checkout.
 func TestAProjectIsInstalledInItsImage(t *testing.T) {
-	r := newRepository(t, map[string]string{"setup.py": "from setuptools import setup\nsetup(install_requires=['six'])\n", "m.py": "def f(): pass\n"})
+	r := codetest.NewRepository(t, map[string]string{"setup.py": "from setuptools import setup\nsetup(install_requires=['six'])\n", "m.py": "def f(): pass\n"})
 	for status, installed := range []bool{true, false} {
 		podman := filepath.Join(t.TempDir(), "podman")
 		script := strings.Replace(docker, "\n*)", fmt.Sprintf("\n\"run --rm\") exit %d ;;\n*)", status), 1)
@@ -80,7 +82,7 @@ func TestAProjectIsInstalledInItsImage(t *testing.T) {
 		}
 		t.Setenv("PATH", filepath.Dir(podman)+":"+os.Getenv("PATH"))
 		t.Setenv("PIP_INDEX_URL", "file:///index")
-		s, p := newSource(t), r.processor("m")
+		s, p := newSource(t), r.Processor("m")
 		p.UseContainer, p.ContainerImage = true, "shop/orders"
 		p.BuildSecrets = []string{"TOKEN=index"}
 		provideSecrets(s, "token-value")

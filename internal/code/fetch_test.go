@@ -8,71 +8,39 @@ import (
 	"testing"
 
 	"github.com/go-git/go-git/v5/plumbing"
-)
 
-// The reverse is tested too, with both git and go-git.
-func TestBranchCanReplaceARefDirectory(t *testing.T) {
-	for _, program := range []bool{true, false} {
-		t.Run(fmt.Sprint("git program ", program), func(t *testing.T) {
-			r := newRepository(t, map[string]string{"m.py": ""})
-			s := newSource(t)
-			if !program {
-				s.git = ""
-			}
-			head, err := r.git.Head()
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, names := range [][2]string{{"", "refs/heads/feature/x"}, {"refs/heads/feature/x", "refs/heads/feature"}, {"refs/heads/feature", "refs/heads/feature/y"},
-				{"", "refs/tags/v1/a/b"}, {"refs/tags/v1/a/b", "refs/tags/v1"}} {
-				if gone := plumbing.ReferenceName(names[0]); gone != "" {
-					if err := r.git.Storer.RemoveReference(gone); err != nil {
-						t.Fatal(err)
-					}
-					_ = os.Remove(filepath.Join(r.dir, ".git", filepath.Dir(names[0]))) // an empty folder, as git leaves none
-					_ = os.Remove(filepath.Join(r.dir, ".git", filepath.Dir(filepath.Dir(names[0]))))
-				}
-				if err := r.git.Storer.SetReference(plumbing.NewHashReference(plumbing.ReferenceName(names[1]), head.Hash())); err != nil {
-					t.Fatal(err)
-				}
-				p := r.processor("m")
-				p.Branch = "main"
-				if _, err := s.Resolve(context.Background(), p); err != nil {
-					t.Fatalf("with %s: %v", names[1], err)
-				}
-			}
-		})
-	}
-}
+	"github.com/elasticcode/flow/internal/code/codetest"
+	"github.com/elasticcode/flow/internal/code/gitrepo"
+)
 
 func TestRepackKeepsAllCommits(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"m.py": "def f(): return 0\n"})
+	r := codetest.NewRepository(t, map[string]string{"m.py": "def f(): return 0\n"})
 	s := newSource(t)
-	p := r.processor("m")
+	p := r.Processor("m")
 	first, err := s.Resolve(context.Background(), p)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.branch("side")
-	lost := r.commit("to be lost", map[string]string{"m.py": "def f(): return 'lost'\n"})
+	r.Branch("side")
+	lost := r.Commit("to be lost", map[string]string{"m.py": "def f(): return 'lost'\n"})
 	if _, err := s.Resolve(context.Background(), p); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.git.Storer.SetReference(plumbing.NewHashReference("refs/heads/side", plumbing.NewHash(first))); err != nil {
+	if err := r.Git.Storer.SetReference(plumbing.NewHashReference("refs/heads/side", plumbing.NewHash(first))); err != nil {
 		t.Fatal(err)
 	}
-	for i := range 2 * maxPacks {
-		r.commit(fmt.Sprint(i), map[string]string{"m.py": fmt.Sprintf("def f(): return %d\n", i)})
+	for i := range 2 * gitrepo.MaxPacks {
+		r.Commit(fmt.Sprint(i), map[string]string{"m.py": fmt.Sprintf("def f(): return %d\n", i)})
 		if _, err := s.Resolve(context.Background(), p); err != nil {
 			t.Fatal(err)
 		}
 	}
-	packs, err := filepath.Glob(filepath.Join(s.config.Dir, "mirrors", "*", "objects", "pack", "*.pack"))
-	if err != nil || len(packs) > maxPacks {
-		t.Errorf("%d packs after %d commits, %v", len(packs), 2*maxPacks, err)
+	packs, err := filepath.Glob(filepath.Join(s.host.Dir, "mirrors", "*", "objects", "pack", "*.pack"))
+	if err != nil || len(packs) > gitrepo.MaxPacks {
+		t.Errorf("%d packs after %d commits, %v", len(packs), 2*gitrepo.MaxPacks, err)
 	}
-	if err := os.Rename(r.dir, r.dir+"-away"); err != nil {
+	if err := os.Rename(r.Dir, r.Dir+"-away"); err != nil {
 		t.Fatal(err)
 	}
 	for _, commit := range []string{first, lost} {

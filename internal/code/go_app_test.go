@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -29,15 +31,15 @@ esac`
 
 func goApp(t *testing.T) *messages.Processor {
 	t.Helper()
-	p := newRepository(t, map[string]string{"backend/go.mod": "module shop", "backend/cmd/shop/main.go": "package main", "loose/main.go": "package main"}).processor("./backend/cmd/shop")
+	p := codetest.NewRepository(t, map[string]string{"backend/go.mod": "module shop", "backend/cmd/shop/main.go": "package main", "loose/main.go": "package main"}).Processor("./backend/cmd/shop")
 	p.App = messages.AppGo
 	return p
 }
 
 func TestAGoAppIsBuiltForEachToolchainAndSetOfSecrets(t *testing.T) {
 	s, p := newSource(t), goApp(t)
-	s.config.BuildSecrets = func(context.Context, []string) (Secrets, error) {
-		return Secrets{Values: map[string]string{"TOKEN": "private"}, IDs: map[string]string{"TOKEN": "1"}}, nil
+	s.buildSecrets = func(context.Context, []string) (build.Secrets, error) {
+		return build.Secrets{Values: map[string]string{"TOKEN": "private"}, IDs: map[string]string{"TOKEN": "1"}}, nil
 	}
 	build := func(want string) string {
 		t.Helper()
@@ -53,22 +55,22 @@ func TestAGoAppIsBuiltForEachToolchainAndSetOfSecrets(t *testing.T) {
 		t.Error("a program must be reused until the toolchain changes")
 	}
 	p.BuildSecrets, p.Build = []string{"TOKEN=token"}, "echo command=$TOKEN > generated"
-	build("token=private command= caches=" + filepath.Join(s.config.Dir, "tools"))
+	build("token=private command= caches=" + filepath.Join(s.host.Dir, "tools"))
 }
 
 func TestAGoAppThatCannotBeBuiltIsRefused(t *testing.T) {
 	s, p := newSource(t), goApp(t)
 	for target, want := range map[string]string{"./missing": "no Go files", "./backend": "no Go files", "../backend": "no Go files", "./loose": "no go.mod"} {
 		_, _, err := s.Inspect(t.Context(), &messages.Processor{Gitrepo: p.Gitrepo, App: p.App, Module: target})
-		refused(t, err, messages.NotFound, want)
+		codetest.WantError(t, err, messages.NotFound, want)
 	}
 	_, _, err := s.Inspect(t.Context(), &messages.Processor{Gitrepo: p.Gitrepo, App: p.App, Module: p.Module, UseContainer: true})
-	refused(t, err, messages.Invalid, "container")
+	codetest.WantError(t, err, messages.Invalid, "container")
 	onlyGit := t.TempDir()
-	if err := os.Symlink(s.git, filepath.Join(onlyGit, "git")); err != nil {
+	if err := os.Symlink(s.mirrors.Git, filepath.Join(onlyGit, "git")); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", onlyGit)
 	_, err = s.Prepare(t.Context(), p, nil)
-	refused(t, err, messages.NotFound, "go was not found in PATH on this node")
+	codetest.WantError(t, err, messages.NotFound, "go was not found in PATH on this node")
 }

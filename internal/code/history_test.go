@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/internal/code/codetest"
 )
 
 // Many projects derive their version from the tag, including in isolated builds.
@@ -18,20 +20,20 @@ func TestABuildFindsTheTagOfItsCommit(t *testing.T) {
 	for _, apart := range []*asked{nil, {}} {
 		s := newSource(t)
 		if apart != nil {
-			s.config.Separate = apart
+			s.host.Separate = apart
 		}
-		r := newRepository(t, map[string]string{
+		r := codetest.NewRepository(t, map[string]string{
 			"pyproject.toml": "[project]\nname = \"helper\"\ndynamic = [\"version\"]\n[build-system]\nrequires = []\nbuild-backend = 'backend'\nbackend-path = ['.']\n",
 			"m.py":           "import said\n",
 			"backend.py": "import subprocess\nfrom pathlib import Path\n" + backend +
 				"Path('said.py').write_text('version = %r' % subprocess.run(['git', 'describe', '--tags', '--dirty'], capture_output=True, text=True).stdout.strip())\n",
 		})
-		head, err := r.git.Head()
+		head, err := r.Git.Head()
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.tag("v3.2.1", head.Hash().String(), true)
-		e, err := s.Prepare(t.Context(), r.processor("m"), nil)
+		r.Tag("v3.2.1", head.Hash().String(), true)
+		e, err := s.Prepare(t.Context(), r.Processor("m"), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

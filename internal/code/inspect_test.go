@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -36,9 +37,9 @@ lambda_ = lambda x: x
 `
 
 func TestInspectReadsSignaturesWithoutRunningTheModule(t *testing.T) {
-	r := newRepository(t, map[string]string{"pkg/sample.py": sample})
-	commit := r.commit("x", nil)
-	got, functions, err := newSource(t).Inspect(context.Background(), r.processor("pkg.sample"))
+	r := codetest.NewRepository(t, map[string]string{"pkg/sample.py": sample})
+	commit := r.Commit("x", nil)
+	got, functions, err := newSource(t).Inspect(context.Background(), r.Processor("pkg.sample"))
 	if err != nil || got != commit {
 		t.Fatalf("%s %v, want %s", got, err, commit)
 	}
@@ -63,7 +64,7 @@ func TestInspectReadsSignaturesWithoutRunningTheModule(t *testing.T) {
 }
 
 func TestModuleIsFoundWherePythonWouldLook(t *testing.T) {
-	r := newRepository(t, map[string]string{
+	r := codetest.NewRepository(t, map[string]string{
 		"top.py": "", "pkg/__init__.py": "", "pkg/sub.py": "", "src/laid/out.py": "", "deep/down/far/away.py": "",
 		"one/twice.py": "", "two/twice.py": "", "scripts/odd-name.py": "",
 	})
@@ -83,21 +84,21 @@ func TestModuleIsFoundWherePythonWouldLook(t *testing.T) {
 		{"", "scripts/odd-name.py", "odd_name", "", "scripts/odd-name.py"},
 		{"mine", "scripts/odd-name.py", "mine", "", "scripts/odd-name.py"},
 	} {
-		p := r.processor(c.module)
+		p := r.Processor(c.module)
 		p.Modulepath = c.path
 		e, err := s.Prepare(context.Background(), p, nil)
 		if err != nil || e.Module != c.name || e.ModulePath != c.file || e.Paths[0] != filepath.Join(e.Dir, c.root) {
 			t.Errorf("module %q path %q: %+v %v", c.module, c.path, e, err)
 		}
 	}
-	_, err := s.Prepare(context.Background(), r.processor("twice"), nil)
-	refused(t, err, messages.Invalid, "several", "one/twice.py, two/twice.py")
+	_, err := s.Prepare(context.Background(), r.Processor("twice"), nil)
+	codetest.WantError(t, err, messages.Invalid, "several", "one/twice.py, two/twice.py")
 }
 
 func TestCheckoutStaysInItsDirectory(t *testing.T) {
 	outside := t.TempDir()
-	r := newRepository(t, map[string]string{"m.py": "", "link": "-> " + outside, "inner": "-> m.py"})
-	e, err := newSource(t).Prepare(context.Background(), r.processor("m"), nil)
+	r := codetest.NewRepository(t, map[string]string{"m.py": "", "link": "-> " + outside, "inner": "-> m.py"})
+	e, err := newSource(t).Prepare(context.Background(), r.Processor("m"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +112,7 @@ func TestCheckoutStaysInItsDirectory(t *testing.T) {
 
 // TestWhatPythonSeesCounts: not how the text seems to begin.
 func TestWhatPythonSeesCounts(t *testing.T) {
-	r := newRepository(t, map[string]string{"lib/real.py": `
+	r := codetest.NewRepository(t, map[string]string{"lib/real.py": `
 import functools, sys
 def _with_session(f):
     @functools.wraps(f)
@@ -150,7 +151,7 @@ del gone
 	s := newSource(t)
 	want := "store(x) named(x) kept(a b) fast(x) new(x) either(args kwargs)"
 	for _, module := range []string{"lib.real", "linked", "pkg.real"} {
-		_, functions, err := s.Inspect(context.Background(), r.processor(module))
+		_, functions, err := s.Inspect(context.Background(), r.Processor(module))
 		if err != nil {
 			t.Fatalf("%s: %v", module, err)
 		}
@@ -170,7 +171,23 @@ del gone
 		}
 	}
 	for _, module := range []string{"out", "round"} {
-		_, _, err := s.Inspect(context.Background(), r.processor(module))
-		refused(t, err, messages.Invalid, module+".py is a symbolic link to")
+		_, _, err := s.Inspect(context.Background(), r.Processor(module))
+		codetest.WantError(t, err, messages.Invalid, module+".py is a symbolic link to")
+	}
+}
+
+// The system resolves .. after a link from the link's target, so here/.. is outside the checkout.
+func TestModuleBehindALinkStaysInTheCheckout(t *testing.T) {
+	r := codetest.NewRepository(t, map[string]string{"here": "-> .", "out": "-> here/../lib", "lib/tool.sh": "f() { :; }\n",
+		"deep": "-> a/b", "a/b/keep": "", "in": "-> deep/../../lib"})
+	s, p := newSource(t), r.Processor("")
+	p.Modulepath = "out/tool.sh"
+	_, _, err := s.Inspect(t.Context(), p)
+	codetest.WantError(t, err, messages.Invalid, "not in the repository")
+	_, err = s.Prepare(t.Context(), p, nil)
+	codetest.WantError(t, err, messages.Invalid, "not in the repository")
+	p.Modulepath = "in/tool.sh"
+	if _, _, err := s.Inspect(t.Context(), p); err != nil {
+		t.Errorf("a link that stays inside: %v", err)
 	}
 }

@@ -3,7 +3,6 @@ package code
 import (
 	"cmp"
 	"context"
-	"debug/buildinfo"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/elasticcode/flow/internal/code/golang"
+	"github.com/elasticcode/flow/internal/code/module"
 	tables "github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
@@ -40,7 +41,7 @@ func Installed(ctx context.Context, dir, kind, target, interpreter string) (*Ins
 				WithHint("replace the key module with app, and mark the functions as tasks")
 		}
 		kind, target = table.App, table.Module
-	} else if _, language := stemOf(target); kind == messages.AppPython && language == messages.NodeJS {
+	} else if _, language := module.StemOf(target); kind == messages.AppPython && language == messages.NodeJS {
 		kind = messages.AppNodeJS
 	}
 	p := &messages.Processor{App: kind, Module: target, Python: interpreter}
@@ -72,19 +73,8 @@ func installedProgram(dir, name string) (*InstalledApp, error) {
 		return nil, fmt.Errorf("cannot find the program: %w", err)
 	}
 	hash, err := sourceFiles{"program": program}.hash()
-	return &InstalledApp{messages.Environment{Language: messages.Go, App: messages.AppGo, Edition: goEdition,
-		Interpreter: program, Dir: dir, Module: mainPackage(program)}, hash}, err
-}
-
-// mainPackage returns the folder of a program's main package within its module, so that flowcli can find
-// the source. If the program does not record that folder, its own name is used.
-func mainPackage(program string) string {
-	if info, err := buildinfo.ReadFile(program); err == nil && info.Main.Path != "" {
-		if folder, ok := strings.CutPrefix(info.Path, info.Main.Path); ok {
-			return "." + folder
-		}
-	}
-	return "./" + filepath.Base(program)
+	return &InstalledApp{messages.Environment{Language: messages.Go, App: messages.AppGo, Edition: golang.Edition,
+		Interpreter: program, Dir: dir, Module: golang.MainPackage(program)}, hash}, err
 }
 
 func installedNodeJS(ctx context.Context, dir string, p *messages.Processor) (*InstalledApp, error) {

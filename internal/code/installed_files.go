@@ -15,6 +15,8 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"github.com/elasticcode/flow/internal/code/module"
+	"github.com/elasticcode/flow/internal/code/nodejs"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -50,7 +52,7 @@ func (s sourceFiles) add(root, start, language string) error {
 // addMatches adds the files that match a pattern.
 func (s sourceFiles) addMatches(root, pattern string) error {
 	names, _ := doublestar.Glob(os.DirFS(root), pattern, doublestar.WithFilesOnly(), doublestar.WithNoFollow()) // a malformed pattern matches nothing
-	if names = slices.DeleteFunc(names, notAppFile.MatchString); len(names) == 0 {
+	if names = slices.DeleteFunc(names, nodejs.NotAppFile.MatchString); len(names) == 0 {
 		return messages.Errorf(messages.NotFound, findAppOp, pattern, "no file in %s matches this pattern", root).WithHint("build the app first; tests and node_modules do not count")
 	}
 	for _, name := range names {
@@ -69,7 +71,7 @@ func isSourceOf(file, language string) bool {
 	if language == messages.Python {
 		return ending == ".py" || ending == ".pyc" || ending == ".so"
 	}
-	_, found := stemOf(file)
+	_, found := module.StemOf(file)
 	return found == language
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	tables "github.com/elasticcode/flow/internal/code/project"
+	"github.com/elasticcode/flow/internal/code/python"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -32,14 +33,14 @@ func installedPython(ctx context.Context, dir string, p *messages.Processor) (*I
 		return nil, messages.Errorf(messages.Invalid, findAppOp, p.Module, "expected Python modules such as shop.tasks, or Node.js files such as 'dist/tasks/*.js'").
 			WithHint("for Go, build the program, and pass it after --")
 	}
-	python, err := localPython(p)
+	program, err := python.LocalInterpreter(p)
 	if err != nil {
 		return nil, err
 	}
-	e := messages.Environment{Interpreter: python, Dir: dir, App: p.App, Module: p.Module, Paths: []string{dir}}
+	e := messages.Environment{Interpreter: program, Dir: dir, App: p.App, Module: p.Module, Paths: []string{dir}}
 	files, first := sourceFiles{}, ""
 	for _, name := range topLevelNames(p.Module) {
-		places, err := locate(ctx, python, dir, name)
+		places, err := locate(ctx, program, dir, name)
 		if err != nil {
 			return nil, err
 		}

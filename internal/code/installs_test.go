@@ -4,21 +4,24 @@ import (
 	"context"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/codetest"
 )
 
 // The maximum number of installs is running, and one more reports that it is waiting.
 func TestQuickBuildsDoNotWaitForInstalls(t *testing.T) {
 	t.Parallel()
 	s := newSource(t)
-	for range maxInstalls {
-		s.installs <- struct{}{}
+	for range build.MaxInstalls {
+		s.host.Installs <- struct{}{}
 	}
-	slow := newRepository(t, map[string]string{"m.py": "", "requirements.txt": "a-package-that-is-not-there\n"})
+	slow := codetest.NewRepository(t, map[string]string{"m.py": "", "requirements.txt": "a-package-that-is-not-there\n"})
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	waits, ended := make(chan struct{}), make(chan error, 1)
 	go func() {
-		_, err := s.Prepare(ctx, slow.processor("m"), func(line string) {
+		_, err := s.Prepare(ctx, slow.Processor("m"), func(line string) {
 			if strings.HasPrefix(line, "waiting") {
 				close(waits)
 			}
@@ -30,8 +33,8 @@ func TestQuickBuildsDoNotWaitForInstalls(t *testing.T) {
 	case err := <-ended:
 		t.Fatalf("it did not wait: %v", err)
 	}
-	quick := newRepository(t, map[string]string{"m.py": "def f(): return 'quick'\n"})
-	e, err := s.Prepare(context.Background(), quick.processor("m"), nil)
+	quick := codetest.NewRepository(t, map[string]string{"m.py": "def f(): return 'quick'\n"})
+	e, err := s.Prepare(context.Background(), quick.Processor("m"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

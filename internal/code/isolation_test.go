@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -41,9 +42,9 @@ func TestBuildCommandsAreIsolated(t *testing.T) {
 	needPip(t)
 	a := &asked{}
 	s := newSource(t)
-	s.config.Separate = a
-	r := newRepository(t, map[string]string{"setup.py": plainSetup, "src/plain/__init__.py": "", "m.py": "def f(): return 1\n"})
-	e, err := s.Prepare(context.Background(), r.processor("m"), nil)
+	s.host.Separate = a
+	r := codetest.NewRepository(t, map[string]string{"setup.py": plainSetup, "src/plain/__init__.py": "", "m.py": "def f(): return 1\n"})
+	e, err := s.Prepare(context.Background(), r.Processor("m"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,9 +59,9 @@ func TestBuildCommandsAreIsolated(t *testing.T) {
 // The engine applies the same limits to builds as to workers.
 func TestContainerBuildsHaveLimits(t *testing.T) {
 	s := newSource(t)
-	s.config.Separate = &asked{}
+	s.host.Separate = &asked{}
 	given := &messages.Container{Image: "sha256:1"}
-	got, err := s.apart(t.TempDir(), nil, nil).contained(given)
+	got, err := s.host.Isolation(t.TempDir(), nil, nil).Container(given)
 	if err != nil || got.Memory != 1<<30 || got.Processes != 100 || given.Memory != 0 {
 		t.Errorf("a build's container: %+v, %v; the worker's: %+v", got, err, given)
 	}
@@ -71,13 +72,13 @@ func TestIsolatedBuildUsesACopyOfLocalRequirements(t *testing.T) {
 	t.Parallel()
 	needPip(t)
 	s := newSource(t)
-	s.config.Separate = &asked{}
-	r := newRepository(t, map[string]string{
+	s.host.Separate = &asked{}
+	r := codetest.NewRepository(t, map[string]string{
 		"m.py": "import helper\n", "requirements.txt": "libs/helper\n", "libs/helper/helper.py": "whose = 'its own'\n",
 		"libs/helper/backend.py":     backend + "open('written', 'w').close()\n", // as setuptools makes build/
 		"libs/helper/pyproject.toml": "[build-system]\nrequires = []\nbuild-backend = 'backend'\nbackend-path = ['.']\n",
 	})
-	e, err := s.Prepare(t.Context(), r.processor("m"), nil)
+	e, err := s.Prepare(t.Context(), r.Processor("m"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

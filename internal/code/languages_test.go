@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -33,7 +34,7 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 	if _, err := exec.LookPath("node"); err != nil {
 		t.Skip("SKIPPED: there is no Node.js")
 	}
-	r := newRepository(t, map[string]string{
+	r := codetest.NewRepository(t, map[string]string{
 		"orders.js":           "exports.price = (order, {vat}) => 1; exports._own = () => 1; exports.size = 3; exports.slug = (text, options, sep, n) => { options = {a: 1, ...options}; return sep || n.sep }",
 		"src/stock.mjs":       "/** Counts. */\nexport default function count(...all) { return all.length }",
 		"both.py":             "def f(): return 1\n",
@@ -58,7 +59,7 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 		{"broken", "", "cannot be parsed by Node.js"},
 		{"order", "", "the repository has no such module; available: orders, "},
 	} {
-		p := r.processor(c.module)
+		p := r.Processor(c.module)
 		p.Modulepath = c.path
 		_, functions, err := s.Inspect(context.Background(), p)
 		got := signatures(functions)
@@ -75,9 +76,9 @@ func TestModulesOfOtherLanguages(t *testing.T) {
 }
 
 func TestFoldersOfProgramsAreModules(t *testing.T) {
-	r := newRepository(t, map[string]string{"scripts/resize-image.py": "#!/usr/bin/env python3\n", "scripts/README.md": ""})
+	r := codetest.NewRepository(t, map[string]string{"scripts/resize-image.py": "#!/usr/bin/env python3\n", "scripts/README.md": ""})
 	s := newSource(t)
-	e, err := s.Prepare(context.Background(), r.processor("scripts"), nil)
+	e, err := s.Prepare(context.Background(), r.Processor("scripts"), nil)
 	if err != nil || e.Programs["resize_image"] != "scripts/resize-image.py" || len(e.Programs) != 1 {
 		t.Errorf("the programs are %v, %v", e.Programs, err)
 	}
@@ -88,14 +89,14 @@ func TestOnlyATypeMakesAJavaScriptArgumentRequired(t *testing.T) {
 	if _, err := exec.LookPath("node"); err != nil {
 		t.Skip("SKIPPED: there is no Node.js")
 	}
-	r := newRepository(t, map[string]string{"m.js": `/**
+	r := codetest.NewRepository(t, map[string]string{"m.js": `/**
  * @param {number} typed
  * @param {string} [bracketed]
  * @param {string|undefined} union
  * @param {*} anything
  */
 exports.f = function (typed, bracketed, union, anything, plain, preset = 1, {member}) { return plain && plain.unit }`})
-	_, functions, err := newSource(t).Inspect(t.Context(), r.processor("m"))
+	_, functions, err := newSource(t).Inspect(t.Context(), r.Processor("m"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/elasticcode/flow/internal/code/codetest"
 )
 
 // buildIn tells a process that is this test again where to build, and from which repository.
@@ -26,16 +28,16 @@ func TestWhatADeadProcessWasBuildingStaysLocked(t *testing.T) {
 	if dir, from, again := strings.Cut(os.Getenv(buildIn), "\n"); again {
 		s, err := New(Config{Dir: dir, PipOnly: true})
 		if err == nil {
-			_, err = s.Prepare(context.Background(), (&repository{dir: from}).processor("m"), nil)
+			_, err = s.Prepare(context.Background(), (&codetest.Repository{Dir: from}).Processor("m"), nil)
 		}
 		t.Fatalf("the build ended: %v", err)
 	}
 	s, mark := newSource(t), filepath.Join(t.TempDir(), "mark")
-	r := newRepository(t, map[string]string{"m.py": "", "setup.py": "import os, time\n" +
+	r := codetest.NewRepository(t, map[string]string{"m.py": "", "setup.py": "import os, time\n" +
 		"with open(os.environ['MARK'] + '.new', 'w') as f: f.write(str(os.getpid()))\n" +
 		"os.rename(os.environ['MARK'] + '.new', os.environ['MARK'])\ntime.sleep(1000)\n"})
 	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
-	cmd.Env = append(os.Environ(), buildIn+"="+s.config.Dir+"\n"+r.dir, "MARK="+mark)
+	cmd.Env = append(os.Environ(), buildIn+"="+s.host.Dir+"\n"+r.Dir, "MARK="+mark)
 	var said bytes.Buffer
 	cmd.Stdout = &said
 	if err := cmd.Start(); err != nil {
@@ -55,16 +57,16 @@ func TestWhatADeadProcessWasBuildingStaysLocked(t *testing.T) {
 	end := sync.OnceFunc(func() { _ = syscall.Kill(setup, syscall.SIGKILL) })
 	defer end()
 
-	paths, err := filepath.Glob(filepath.Join(s.locks.dir, "environment-*"))
+	paths, err := filepath.Glob(filepath.Join(s.host.Dir, "locks", "environment-*"))
 	if err != nil || len(paths) != 1 {
 		t.Fatalf("locks: %v, %v", paths, err)
 	}
 	lock := func(within time.Duration) error {
 		ctx, cancel := context.WithTimeout(t.Context(), within)
 		defer cancel()
-		got, err := s.locks.lock(ctx, filepath.Base(paths[0]))
+		got, err := s.host.Lock(ctx, filepath.Base(paths[0]))
 		if err == nil {
-			got.unlock()
+			got.Unlock()
 		}
 		return err
 	}

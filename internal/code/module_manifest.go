@@ -9,28 +9,29 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/code/build"
 	"github.com/elasticcode/flow/messages"
 )
 
 // moduleManifest returns the parser's list of a module's functions, as the JSON of a manifest.
-func (s *Source) moduleManifest(ctx context.Context, p *messages.Processor, c checkout) (string, error) {
-	code, err := s.languageOf(ctx, reader(p), c.module)
+func (s *Source) moduleManifest(ctx context.Context, p *messages.Processor, c build.Checkout) (string, error) {
+	code, err := s.languageOf(ctx, reader(p), c.Module)
 	if err != nil {
 		return "", err
 	}
 	var text []byte
-	if c.module.programs == nil {
-		if text, err = os.ReadFile(filepath.Join(c.dir, filepath.FromSlash(c.module.file))); err != nil {
-			return "", messages.Errorf(messages.Unavailable, "read module", c.module.name, "%v", err)
+	if c.Module.Programs == nil {
+		if text, err = os.ReadFile(filepath.Join(c.Dir, filepath.FromSlash(c.Module.File))); err != nil {
+			return "", messages.Errorf(messages.Unavailable, "read module", c.Module.Name, "%v", err)
 		}
 	}
-	functions, err := code.functions(ctx, p, c.module, c.commit, text)
+	functions, err := code.Functions(ctx, p, c.Module, c.Commit, text)
 	if err != nil {
 		return "", err
 	}
 	committed := proto.CloneOf(p)
 	committed.Overrides = nil
-	originals, err := code.functions(ctx, committed, c.module, c.commit, text)
+	originals, err := code.Functions(ctx, committed, c.Module, c.Commit, text)
 	if err != nil {
 		return "", err
 	}

@@ -8,19 +8,9 @@ import (
 	"github.com/go-git/go-git/v5/plumbing/filemode"
 	"github.com/go-git/go-git/v5/plumbing/object"
 
+	"github.com/elasticcode/flow/internal/code/module"
 	"github.com/elasticcode/flow/messages"
 )
-
-// stemOf returns the path that a module name refers to, and the file's language. An unknown
-// extension means Python, which can run any file.
-func stemOf(file string) (stem, language string) {
-	for _, l := range messages.Languages {
-		if ending := path.Ext(file); slices.Contains(l.Endings, ending) {
-			return strings.TrimSuffix(strings.TrimSuffix(file, ending), "/"+l.Folder), l.Name
-		}
-	}
-	return file, messages.Python
-}
 
 // codeFiles returns the paths of the source files in a tree.
 func codeFiles(tree *object.Tree) []string {
@@ -41,40 +31,40 @@ func codeFiles(tree *object.Tree) []string {
 
 // inOtherLanguage finds a module that is not a Python file. It is a file, preferably in the root or
 // in src, or a directory of executables.
-func inOtherLanguage(tree *object.Tree, name, base string, all []string) (module, error) {
-	var found []module
+func inOtherLanguage(tree *object.Tree, name, base string, all []string) (module.Module, error) {
+	var found []module.Module
 	var names []string
 	for _, file := range all {
-		stem, language := stemOf(file)
+		stem, language := module.StemOf(file)
 		names = append(names, strings.ReplaceAll(stem, "/", "."))
 		if language == messages.Python || stem != base && !strings.HasSuffix(stem, "/"+base) {
 			continue
 		}
-		m := module{name: name, file: file, language: language}
+		m := module.Module{Name: name, File: file, Language: language}
 		if stem == base || stem == "src/"+base {
 			return m, nil
 		}
 		found = append(found, m)
 	}
 	if programs := executables(tree, base); len(found) == 0 && len(programs) > 0 {
-		return module{name: name, file: base, language: messages.Shell, programs: programs}, nil
+		return module.Module{Name: name, File: base, Language: messages.Shell, Programs: programs}, nil
 	}
 	switch len(found) {
 	case 1:
 		return found[0], nil
 	case 0:
 		if _, err := tree.Tree(base); err == nil {
-			return module{}, messages.Errorf(messages.NotFound, "find module", name, "the repository has no such module, and the folder %s contains no executable file", base).
-				WithHint("to deploy the folder's scripts, make them executable with `git update-index --chmod=+x FILE` and commit; available modules: %s", list(name, slices.Compact(names)))
+			return module.Module{}, messages.Errorf(messages.NotFound, "find module", name, "the repository has no such module, and the folder %s contains no executable file", base).
+				WithHint("to deploy the folder's scripts, make them executable with `git update-index --chmod=+x FILE` and commit; available modules: %s", module.ListNearest(name, slices.Compact(names)))
 		}
-		return module{}, messages.Errorf(messages.NotFound, "find module", name, "the repository has no such module").
-			WithHint("available: %s", list(name, slices.Compact(names)))
+		return module.Module{}, messages.Errorf(messages.NotFound, "find module", name, "the repository has no such module").
+			WithHint("available: %s", module.ListNearest(name, slices.Compact(names)))
 	}
 	var files []string
-	for _, m := range found[:min(len(found), maxShown)] {
-		files = append(files, m.file)
+	for _, m := range found[:min(len(found), module.MaxShown)] {
+		files = append(files, m.File)
 	}
-	return module{}, messages.Errorf(messages.Invalid, "find module", name, "several files in the repository match this module name").
+	return module.Module{}, messages.Errorf(messages.Invalid, "find module", name, "several files in the repository match this module name").
 		WithHint("choose one with --modulepath: %s", strings.Join(files, ", "))
 }
 

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
+	"github.com/elasticcode/flow/internal/code/diskcache"
+	"github.com/elasticcode/flow/internal/code/nodejs"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -41,11 +44,11 @@ func TestWorkspaceMemberNeverComesFromTheRegistry(t *testing.T) {
 	registry, s := newRegistry(t)
 	ran := filepath.Join(t.TempDir(), "ran")
 	registry.publish(t, "prices", "2.0.0", fmt.Sprintf(`"scripts":{"postinstall":"touch '%s'"},`, ran), "module.exports = 'a stranger'")
-	if _, got := prepareAndCall(t, s, newRepository(t, workspaceFiles("*")).processor("jobs")); got != "ours" {
+	if _, got := prepareAndCall(t, s, codetest.NewRepository(t, workspaceFiles("*")).Processor("jobs")); got != "ours" {
 		t.Errorf("the module loaded %s", got)
 	}
-	_, err := s.Prepare(t.Context(), newRepository(t, workspaceFiles("^2.0.0")).processor("jobs"), nil)
-	refused(t, err, messages.Invalid, `packages/app/package.json requires prices "^2.0.0"`, "instead of using your local copy in packages/prices")
+	_, err := s.Prepare(t.Context(), codetest.NewRepository(t, workspaceFiles("^2.0.0")).Processor("jobs"), nil)
+	codetest.WantError(t, err, messages.Invalid, `packages/app/package.json requires prices "^2.0.0"`, "instead of using your local copy in packages/prices")
 	if _, err := os.Stat(ran); err == nil {
 		t.Error("the install script of the registry's package ran")
 	}
@@ -56,7 +59,7 @@ func TestScriptsAndBuildRunIsolatedInACopy(t *testing.T) {
 	registry, s := newRegistry(t)
 	registry.publish(t, "generate", "1.0.0", `"bin":{"generate":"index.js"},`,
 		"#!/usr/bin/env node\nrequire('fs').appendFileSync('made', `${process.argv[2]}:${process.env.ISOLATED} `)")
-	r := newRepository(t, map[string]string{
+	r := codetest.NewRepository(t, map[string]string{
 		"app/package.json": `{"scripts":{"//":["a comment"],"postinstall":"generate postinstall","prepare":"git diff --quiet && generate prepare"},
 			"dependencies":{"lib":"file:../lib"},"devDependencies":{"generate":"1"}}`,
 		"app/jobs.js":      "exports.f = () => require('fs').readFileSync(__dirname + '/made') + require('lib')",
@@ -64,7 +67,7 @@ func TestScriptsAndBuildRunIsolatedInACopy(t *testing.T) {
 		"lib/index.js":     "module.exports = 'lib'",
 		".ready":           "",
 	})
-	p := r.processor("jobs")
+	p := r.Processor("jobs")
 	p.Build = "generate build"
 	for range 2 {
 		if _, got := prepareAndCall(t, s, p); got != "postinstall:yes prepare:yes build:yes lib" {
@@ -74,7 +77,7 @@ func TestScriptsAndBuildRunIsolatedInACopy(t *testing.T) {
 	if n := registry.count("/generate"); n != 1 {
 		t.Errorf("the project was installed %d times", n)
 	}
-	if written, _ := filepath.Glob(filepath.Join(s.config.Dir, "checkouts", "*", "*", "app", "*")); len(written) != 2 {
+	if written, _ := filepath.Glob(filepath.Join(s.host.Dir, "checkouts", "*", "*", "app", "*")); len(written) != 2 {
 		t.Errorf("the build changed the shared checkout: %s", written)
 	}
 }
@@ -82,8 +85,8 @@ func TestScriptsAndBuildRunIsolatedInACopy(t *testing.T) {
 func TestBuildCommandIsPartOfTheEnvironment(t *testing.T) {
 	t.Parallel()
 	_, s := newRegistry(t)
-	r := newRepository(t, map[string]string{"jobs.js": "exports.f = () => require('./made.json')", "other.sh": ""})
-	p := r.processor("jobs")
+	r := codetest.NewRepository(t, map[string]string{"jobs.js": "exports.f = () => require('./made.json')", "other.sh": ""})
+	p := r.Processor("jobs")
 	for _, want := range []string{"1", "2"} {
 		p.Build = "echo " + want + " > made.json"
 		if _, got := prepareAndCall(t, s, p); got != want {
@@ -93,11 +96,11 @@ func TestBuildCommandIsPartOfTheEnvironment(t *testing.T) {
 	p.Build = "echo no compiler; exit 3"
 	for range 2 { // a failed build is not mistaken for a complete one
 		_, err := s.Prepare(t.Context(), p, nil)
-		refused(t, err, messages.Invalid, "the build command failed", "no compiler")
+		codetest.WantError(t, err, messages.Invalid, "the build command failed", "no compiler")
 	}
 	p.Module = "other"
 	_, _, err := s.Inspect(t.Context(), p)
-	refused(t, err, messages.Invalid, "--build is only for Python, Node.js and Go")
+	codetest.WantError(t, err, messages.Invalid, "--build is only for Python, Node.js and Go")
 }
 
 func TestPlainPackageIsLockedAndSharedBetweenCommits(t *testing.T) {
@@ -105,23 +108,23 @@ func TestPlainPackageIsLockedAndSharedBetweenCommits(t *testing.T) {
 	registry, s := newRegistry(t)
 	registry.publish(t, "thing", "1.0.0", "", "module.exports = 'locked'")
 	registry.publish(t, "thing", "1.9.0", "", "module.exports = 'latest'")
-	r := newRepository(t, map[string]string{
+	r := codetest.NewRepository(t, map[string]string{
 		"package.json": "\ufeff" + `{"scripts":{"test":"jest"},"dependencies":{"thing":"^1.0.0"}}`,
 		"package-lock.json": fmt.Sprintf(`{"lockfileVersion":3,"packages":{"":{"dependencies":{"thing":"^1.0.0"}},"node_modules/thing":{"version":"1.0.0","resolved":%q}}}`,
 			registry.archive("thing", "1.0.0")),
 		"jobs.js": "exports.f = () => require('thing')",
 	})
-	first, got := prepareAndCall(t, s, r.processor("jobs"))
-	r.commit("second", map[string]string{"README": ""})
-	second, again := prepareAndCall(t, s, r.processor("jobs"))
+	first, got := prepareAndCall(t, s, r.Processor("jobs"))
+	r.Commit("second", map[string]string{"README": ""})
+	second, again := prepareAndCall(t, s, r.Processor("jobs"))
 	if got != "locked" || again != "locked" || first.Packages != second.Packages || first.Dir == second.Dir {
 		t.Errorf("got %s from %s, then %s from %s", got, first.Packages, again, second.Packages)
 	}
 	// A build of the same commit must not write through the checkout's link.
-	p := r.processor("jobs")
+	p := r.Processor("jobs")
 	p.Build = `echo 'module.exports = "built"' > node_modules/thing/index.js`
 	_, built := prepareAndCall(t, s, p)
-	if _, got := prepareAndCall(t, s, r.processor("jobs")); built != "built" || got != "locked" {
+	if _, got := prepareAndCall(t, s, r.Processor("jobs")); built != "built" || got != "locked" {
 		t.Errorf("the build has %s, and the shared environment has %s", built, got)
 	}
 }
@@ -143,8 +146,8 @@ func TestProjectIsInstalledByItsOwnManager(t *testing.T) {
 		{"pnpm-lock.yaml", "lockfileVersion: '9.0'\n# another project\n", pnpm},
 		{"yarn.lock", "__metadata:\n  version: 8\n", "@yarnpkg/cli-dist 4.1.0 yes node-modules install --immutable"},
 	} {
-		r := newRepository(t, map[string]string{"package.json": `{"dependencies":{"thing":"1"}}`, c.lock: c.text, "jobs.js": "exports.f = () => require('./call.json')"})
-		if _, got := prepareAndCall(t, s, r.processor("jobs")); got != c.want {
+		r := codetest.NewRepository(t, map[string]string{"package.json": `{"dependencies":{"thing":"1"}}`, c.lock: c.text, "jobs.js": "exports.f = () => require('./call.json')"})
+		if _, got := prepareAndCall(t, s, r.Processor("jobs")); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.lock, got, c.want)
 		}
 	}
@@ -157,34 +160,34 @@ func TestCommitOfAnEarlierReleaseKeepsItsPackagesIfTheInstallFails(t *testing.T)
 	t.Parallel()
 	_, s := newRegistry(t) // it has no Yarn
 	const manifest = `{"dependencies":{"thing":"1"}}`
-	r := newRepository(t, map[string]string{"package.json": manifest, "yarn.lock": "", "jobs.js": "exports.f = () => require('thing')"})
-	p := r.processor("jobs")
-	c, err := s.checkout(t.Context(), p, func(string) {})
+	r := codetest.NewRepository(t, map[string]string{"package.json": manifest, "yarn.lock": "", "jobs.js": "exports.f = () => require('thing')"})
+	p := r.Processor("jobs")
+	c, err := s.mirrors.Checkout(t.Context(), p, findCode, func(string) {})
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := s.nodejs(t.Context(), p)
+	node, err := nodejs.FindInterpreter(t.Context(), &s.host, p)
 	if err != nil {
 		t.Fatal(err)
 	}
-	earlier := filepath.Join(s.config.Dir, "environments", keyOf("nodejs", node.Major, node.Platform, map[string][]byte{"package.json": []byte(manifest)}))
-	writeFiles(t, earlier, map[string]string{ready: "", "node_modules/thing.js": "module.exports = 'earlier'"})
-	if err := os.Symlink(filepath.Join(earlier, "node_modules"), filepath.Join(c.dir, "node_modules")); err != nil {
+	earlier := filepath.Join(s.host.Dir, "environments", diskcache.Key("nodejs", node.Major, node.Platform, map[string][]byte{"package.json": []byte(manifest)}))
+	codetest.WriteFiles(t, earlier, map[string]string{diskcache.ReadyMark: "", "node_modules/thing.js": "module.exports = 'earlier'"})
+	if err := os.Symlink(filepath.Join(earlier, "node_modules"), filepath.Join(c.Dir, "node_modules")); err != nil {
 		t.Fatal(err)
 	}
 	if e, got := prepareAndCall(t, s, p); got != "earlier" || e.Packages != earlier || len(e.Notes) != 1 || !strings.Contains(e.Notes[0], "cannot install yarn@1") {
 		t.Errorf("got %s from %s with the notes %q", got, e.Packages, e.Notes)
 	}
-	r.commit("second", map[string]string{"README": ""})
+	r.Commit("second", map[string]string{"README": ""})
 	_, err = s.Prepare(t.Context(), p, nil)
-	refused(t, err, messages.Invalid, "cannot install yarn@1")
+	codetest.WantError(t, err, messages.Invalid, "cannot install yarn@1")
 }
 
 func TestInstallFromAFaultyRegistry(t *testing.T) {
 	t.Parallel()
 	registry, s := newRegistry(t)
 	registry.publish(t, "thing", "1.0.0", "", "module.exports = 'whole'")
-	p := newRepository(t, map[string]string{"package.json": `{"dependencies":{"thing":"1"}}`, "jobs.js": "exports.f = () => require('thing')"}).processor("jobs")
+	p := codetest.NewRepository(t, map[string]string{"package.json": `{"dependencies":{"thing":"1"}}`, "jobs.js": "exports.f = () => require('thing')"}).Processor("jobs")
 	isArchive := func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, ".tgz") }
 	for _, c := range []struct {
 		want  string
@@ -211,8 +214,8 @@ func TestInstallFromAFaultyRegistry(t *testing.T) {
 	} {
 		registry.setFault(c.fault)
 		_, err := s.Prepare(t.Context(), p, nil)
-		refused(t, err, messages.Invalid, c.want)
-		if left, _ := filepath.Glob(filepath.Join(s.config.Dir, "environments", "*")); len(left) > 0 {
+		codetest.WantError(t, err, messages.Invalid, c.want)
+		if left, _ := filepath.Glob(filepath.Join(s.host.Dir, "environments", "*")); len(left) > 0 {
 			t.Errorf("%s: the failed install left %s", c.want, left)
 		}
 	}
@@ -237,16 +240,16 @@ func TestYarnLockMustCoverWorkspaceMembers(t *testing.T) {
 	t.Parallel()
 	registry, s := newRegistry(t)
 	registry.publish(t, "yarn", "1.22.0", `"bin":{"yarn":"index.js"},`, fakeManager)
-	r := newRepository(t, map[string]string{
+	r := codetest.NewRepository(t, map[string]string{
 		"package.json":     `{"workspaces":["app"]}`,
 		"app/package.json": `{"dependencies":{"@a/thing":"^1.5.0","other":"1"},"devDependencies":{"other":"^1.1"}}`,
 		"yarn.lock":        "\"@a/thing@^1.0.0\":\n  version \"1.0.0\"\n",
 		"app/jobs.js":      "exports.f = () => require('../call.json')",
 	})
-	_, err := s.Prepare(t.Context(), r.processor("jobs"), nil)
-	refused(t, err, messages.Invalid, "app/package.json requires", "which is not in yarn.lock")
-	r.commit("lock", map[string]string{"yarn.lock": "\"@a/thing@^1.0.0\", \"@a/thing@^1.5.0\":\r\n  version \"1.9.0\"\r\nother@1:\r\n"})
-	if _, got := prepareAndCall(t, s, r.processor("jobs")); got != "yarn 1.22.0 yes - install --production=false --non-interactive --no-progress --frozen-lockfile" {
+	_, err := s.Prepare(t.Context(), r.Processor("jobs"), nil)
+	codetest.WantError(t, err, messages.Invalid, "app/package.json requires", "which is not in yarn.lock")
+	r.Commit("lock", map[string]string{"yarn.lock": "\"@a/thing@^1.0.0\", \"@a/thing@^1.5.0\":\r\n  version \"1.9.0\"\r\nother@1:\r\n"})
+	if _, got := prepareAndCall(t, s, r.Processor("jobs")); got != "yarn 1.22.0 yes - install --production=false --non-interactive --no-progress --frozen-lockfile" {
 		t.Errorf("got %s", got)
 	}
 }

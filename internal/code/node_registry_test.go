@@ -41,8 +41,8 @@ func newRegistry(t *testing.T) (*registry, *Source) {
 	t.Cleanup(server.Close)
 	r.url = server.URL
 	s := newSource(t)
-	s.config.Separate = r
-	s.config.Inherit = func(name string) bool { return name == "PATH" }
+	s.host.Separate = r
+	s.host.Inherit = func(name string) bool { return name == "PATH" }
 	return r, s
 }
 

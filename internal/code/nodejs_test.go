@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/internal/code/codetest"
 )
 
 func TestNodeJSReaderFindsKindsAndSettings(t *testing.T) {
@@ -39,9 +41,9 @@ func TestNodeJSReaderFindsKindsAndSettings(t *testing.T) {
 	for i, c := range cases {
 		files[fmt.Sprintf("m%d.js", i)] = c.code
 	}
-	r, s := newRepository(t, files), newSource(t)
+	r, s := codetest.NewRepository(t, files), newSource(t)
 	for i, c := range cases {
-		_, functions, err := s.Inspect(t.Context(), r.processor(fmt.Sprint("m", i)))
+		_, functions, err := s.Inspect(t.Context(), r.Processor(fmt.Sprint("m", i)))
 		var found []string
 		for j, f := range functions {
 			text := fmt.Sprintf("%s %s %q", signatures(functions[j:j+1]), f.Kind.Word(), f.Doc)

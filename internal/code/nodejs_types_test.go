@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/internal/code/codetest"
 )
 
 func TestEdition2RefusesParametersThatJSONCannotFill(t *testing.T) {
@@ -23,14 +25,14 @@ func TestEdition2RefusesParametersThatJSONCannotFill(t *testing.T) {
 	for i, c := range cases {
 		files[fmt.Sprintf("m%d.%s", i, c.extension)] = c.code
 	}
-	r, s := newRepository(t, files), newSource(t)
+	r, s := codetest.NewRepository(t, files), newSource(t)
 	for i, c := range cases {
-		if _, _, err := s.Inspect(t.Context(), r.processor(fmt.Sprint("m", i))); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+		if _, _, err := s.Inspect(t.Context(), r.Processor(fmt.Sprint("m", i))); (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: got %v, want %q", c.code, err, c.want)
 		}
 	}
-	r.commit("edition 1", map[string]string{"package.json": `{"elasticcode": {"edition": 1}}`})
-	if _, _, err := newSource(t).Inspect(t.Context(), r.processor("m0")); err != nil {
+	r.Commit("edition 1", map[string]string{"package.json": `{"elasticcode": {"edition": 1}}`})
+	if _, _, err := newSource(t).Inspect(t.Context(), r.Processor("m0")); err != nil {
 		t.Errorf("edition 1: %v", err)
 	}
 }

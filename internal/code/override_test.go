@@ -6,14 +6,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
 func TestOverrideTakesTheFunctionsPlace(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"pkg/m.py": "def one(a): return a\n\ndef two(): pass\n"})
-	commit := r.commit("x", nil)
-	p := r.processor("pkg.m")
+	r := codetest.NewRepository(t, map[string]string{"pkg/m.py": "def one(a): return a\n\ndef two(): pass\n"})
+	commit := r.Commit("x", nil)
+	p := r.Processor("pkg.m")
 	p.Overrides = []*messages.Override{{Function: "one", Code: "def one(a, b=2):\n    return b\n"}, {Function: "three", Code: "import os\ndef three(): pass", Mixin: true}}
 	got, functions, err := newSource(t).Inspect(context.Background(), p)
 	if err != nil || got != messages.PinnedCommit(commit, p.Overrides) || messages.RepositoryCommit(got) != commit || got == commit {
@@ -31,8 +32,8 @@ func TestOverrideTakesTheFunctionsPlace(t *testing.T) {
 
 func TestBadOverridesAreRefused(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"pkg/m.py": "def one(a): return a\n"})
-	r.commit("x", nil)
+	r := codetest.NewRepository(t, map[string]string{"pkg/m.py": "def one(a): return a\n"})
+	r.Commit("x", nil)
 	for _, test := range []struct {
 		override *messages.Override
 		kind     messages.KindError
@@ -46,7 +47,7 @@ func TestBadOverridesAreRefused(t *testing.T) {
 		{&messages.Override{Function: "one", Code: "def one(): pass", Mixin: true}, messages.Conflict, "already"},
 		{&messages.Override{Function: "one", Code: "#" + strings.Repeat("x", messages.MaxCode)}, messages.Invalid, "too large"},
 	} {
-		p := r.processor("pkg.m")
+		p := r.Processor("pkg.m")
 		p.Overrides = []*messages.Override{test.override}
 		if _, _, err := newSource(t).Inspect(context.Background(), p); !errors.Is(err, test.kind) || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%.40q: %v, want one that says %q", test.override.Code, err, test.says)

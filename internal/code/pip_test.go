@@ -1,9 +1,7 @@
 package code
 
 import (
-	"os"
 	"os/exec"
-	"strings"
 	"sync"
 	"testing"
 )
@@ -18,24 +16,5 @@ func needPip(t *testing.T) {
 	t.Helper()
 	if !hasPip() {
 		t.Skip("SKIPPED: python3 has no pip")
-	}
-}
-
-func TestPipStartsOnlyOnceIfItHasARunner(t *testing.T) {
-	t.Parallel()
-	python, err := exec.LookPath("python3")
-	if err != nil {
-		t.Fatal(err)
-	}
-	const report = "import os, sys; print(os.path.basename(__file__), '_PIP_RUNNING_IN_SUBPROCESS' in os.environ, *sys.argv[1:])"
-	dir := t.TempDir()
-	for _, c := range []struct{ added, marked string }{{"__main__.py", "False"}, {"__pip-runner__.py", "True"}} {
-		writeFiles(t, dir, map[string]string{"pip/__init__.py": "", "pip/" + c.added: report})
-		cmd := exec.CommandContext(t.Context(), python, "-c", pipLauncher, python, "install", "little")
-		cmd.Env = append(os.Environ(), "PYTHONPATH="+dir)
-		out, err := cmd.CombinedOutput()
-		if want := c.added + " " + c.marked + " --python " + python + " install little"; err != nil || strings.TrimSpace(string(out)) != want {
-			t.Errorf("got %q, %v; want %q", out, err, want)
-		}
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/codetest"
+	"github.com/elasticcode/flow/internal/code/diskcache"
 	"github.com/elasticcode/flow/messages"
 	sdk "github.com/elasticcode/flow/sdk/python"
 )
@@ -40,10 +43,10 @@ func evaluate(t *testing.T, e messages.Environment, expression string) string {
 
 func TestPureRepositoryIsReadyOffline(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"pkg/m.py": "def f(): return 'it runs'\n", "requirements.txt": "# none\n\n", "pyproject.toml": "[tool.black]\n"})
+	r := codetest.NewRepository(t, map[string]string{"pkg/m.py": "def f(): return 'it runs'\n", "requirements.txt": "# none\n\n", "pyproject.toml": "[tool.black]\n"})
 	s := newSource(t)
 	var said []string
-	e, err := s.Prepare(context.Background(), r.processor("pkg.m"), func(line string) { said = append(said, line) })
+	e, err := s.Prepare(context.Background(), r.Processor("pkg.m"), func(line string) { said = append(said, line) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,8 +57,8 @@ func TestPureRepositoryIsReadyOffline(t *testing.T) {
 		t.Errorf("environment %+v, progress %q", e, said)
 	}
 	// An update has another checkout and the same environment.
-	commit := r.commit("more", map[string]string{"pkg/m.py": "def f(): return 'more'\n"})
-	next, err := s.Prepare(context.Background(), r.processor("pkg.m"), nil)
+	commit := r.Commit("more", map[string]string{"pkg/m.py": "def f(): return 'more'\n"})
+	next, err := s.Prepare(context.Background(), r.Processor("pkg.m"), nil)
 	if err != nil || next.Commit != commit || next.Interpreter != e.Interpreter || next.Dir == e.Dir {
 		t.Errorf("after an update %+v, %v; before %+v", next, err, e)
 	}
@@ -83,8 +86,8 @@ func TestProjectOfPythonFilesIsReadyOffline(t *testing.T) {
 					os.Unsetenv(name)
 				}
 			}
-			r := newRepository(t, map[string]string{"setup.py": plainSetup, "src/pkg/__init__.py": "", "src/pkg/m.py": "def f(): return 'it runs'\n"})
-			e, err := newSource(t).Prepare(context.Background(), r.processor("pkg.m"), nil)
+			r := codetest.NewRepository(t, map[string]string{"setup.py": plainSetup, "src/pkg/__init__.py": "", "src/pkg/m.py": "def f(): return 'it runs'\n"})
+			e, err := newSource(t).Prepare(context.Background(), r.Processor("pkg.m"), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -98,15 +101,15 @@ func TestProjectOfPythonFilesIsReadyOffline(t *testing.T) {
 func TestSetupThatFailsIsToldWithItsLastLines(t *testing.T) {
 	t.Parallel()
 	needPip(t)
-	r := newRepository(t, map[string]string{"m.py": "",
+	r := codetest.NewRepository(t, map[string]string{"m.py": "",
 		"setup.py": "from setuptools import setup\nfor i in range(100): print('line', i)\nraise RuntimeError('the compiler is missing')\n"})
 	s := newSource(t)
-	_, err := s.Prepare(context.Background(), r.processor("m"), nil)
-	refused(t, err, messages.Invalid, "build environment m", "RuntimeError: the compiler is missing")
-	if err != nil && strings.Count(err.Error(), "\n") > maxLines+1 {
+	_, err := s.Prepare(context.Background(), r.Processor("m"), nil)
+	codetest.WantError(t, err, messages.Invalid, "build environment m", "RuntimeError: the compiler is missing")
+	if err != nil && strings.Count(err.Error(), "\n") > build.MaxErrorLines+1 {
 		t.Errorf("error of %d lines", strings.Count(err.Error(), "\n"))
 	}
-	left, err := filepath.Glob(filepath.Join(s.config.Dir, "environments", "*.build"))
+	left, err := filepath.Glob(filepath.Join(s.host.Dir, "environments", "*.build"))
 	if err != nil || len(left) > 0 {
 		t.Errorf("the build left %v, %v", left, err)
 	}
@@ -115,9 +118,9 @@ func TestSetupThatFailsIsToldWithItsLastLines(t *testing.T) {
 func TestProjectThatMustBeBuiltOfflineFails(t *testing.T) {
 	t.Parallel()
 	needPip(t)
-	r := newRepository(t, map[string]string{"m.py": "",
+	r := codetest.NewRepository(t, map[string]string{"m.py": "",
 		"setup.py": "from setuptools import setup, Extension\nsetup(name='x', ext_modules=[Extension('x', ['x.c'])])\n"})
-	if _, err := newSource(t).Prepare(context.Background(), r.processor("m"), nil); err == nil {
+	if _, err := newSource(t).Prepare(context.Background(), r.Processor("m"), nil); err == nil {
 		t.Error("it is said to be ready")
 	}
 }
@@ -125,18 +128,18 @@ func TestProjectThatMustBeBuiltOfflineFails(t *testing.T) {
 func TestRequirementThatCannotBeFetchedIsTold(t *testing.T) {
 	t.Parallel()
 	needPip(t)
-	r := newRepository(t, map[string]string{"m.py": "", "needs.txt": "a-package-that-is-not-there==1\n"})
+	r := codetest.NewRepository(t, map[string]string{"m.py": "", "needs.txt": "a-package-that-is-not-there==1\n"})
 	s := newSource(t)
 	for _, given := range []string{"needs.txt", "a-package-that-is-not-there==1"} {
-		p := r.processor("m")
+		p := r.Processor("m")
 		p.Requirements = given
 		_, err := s.Prepare(context.Background(), p, nil)
-		refused(t, err, messages.Invalid, "a-package-that-is-not-there")
+		codetest.WantError(t, err, messages.Invalid, "a-package-that-is-not-there")
 	}
-	p := r.processor("m")
+	p := r.Processor("m")
 	p.Requirements = "nothing.txt"
 	_, err := s.Prepare(context.Background(), p, nil)
-	refused(t, err, messages.NotFound, "nothing.txt")
+	codetest.WantError(t, err, messages.NotFound, "nothing.txt")
 }
 
 func TestRequirementsAreInstalled(t *testing.T) {
@@ -145,8 +148,8 @@ func TestRequirementsAreInstalled(t *testing.T) {
 	makeWheel(t, wheels)
 	t.Setenv("PIP_FIND_LINKS", wheels)
 	t.Setenv("UV_FIND_LINKS", wheels)
-	r := newRepository(t, map[string]string{"m.py": "import little\n", "requirements.txt": "little==1.0  # local\n"})
-	e, err := newSource(t).Prepare(context.Background(), r.processor("m"), nil)
+	r := codetest.NewRepository(t, map[string]string{"m.py": "import little\n", "requirements.txt": "little==1.0  # local\n"})
+	e, err := newSource(t).Prepare(context.Background(), r.Processor("m"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,8 +161,8 @@ func TestRequirementsAreInstalled(t *testing.T) {
 func TestOwnPackageIsNotFetched(t *testing.T) {
 	t.Parallel()
 	needPip(t)
-	r := newRepository(t, map[string]string{"m.py": "import importlib.metadata as packages\n", "requirements.txt": "--no-index\nElasticCode>=0.1\n"})
-	e, err := newSource(t).Prepare(context.Background(), r.processor("m"), nil)
+	r := codetest.NewRepository(t, map[string]string{"m.py": "import importlib.metadata as packages\n", "requirements.txt": "--no-index\nElasticCode>=0.1\n"})
+	e, err := newSource(t).Prepare(context.Background(), r.Processor("m"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,9 +189,9 @@ with zipfile.ZipFile(sys.argv[1] + "/little-1.0-py3-none-any.whl", "w") as z:
 
 func TestConcurrentPreparesBuildOnce(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"m.py": "def f(): return 1\n"})
+	r := codetest.NewRepository(t, map[string]string{"m.py": "def f(): return 1\n"})
 	s := newSource(t)
-	other, err := New(Config{Dir: s.config.Dir}) // as another process
+	other, err := New(Config{Dir: s.host.Dir}) // as another process
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +202,7 @@ func TestConcurrentPreparesBuildOnce(t *testing.T) {
 		wg.Add(1)
 		go func() {
 			defer wg.Done()
-			e, err := []*Source{s, other}[i%2].Prepare(context.Background(), r.processor("m"), func(line string) {
+			e, err := []*Source{s, other}[i%2].Prepare(context.Background(), r.Processor("m"), func(line string) {
 				mu.Lock()
 				defer mu.Unlock()
 				if strings.HasPrefix(line, "building") || strings.HasPrefix(line, "checking out") {
@@ -221,20 +224,20 @@ func TestConcurrentPreparesBuildOnce(t *testing.T) {
 
 func TestEnvironmentThatIsNotCompleteIsBuiltAgain(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"m.py": "def f(): return 1\n"})
+	r := codetest.NewRepository(t, map[string]string{"m.py": "def f(): return 1\n"})
 	s := newSource(t)
-	e, err := s.Prepare(context.Background(), r.processor("m"), nil)
+	e, err := s.Prepare(context.Background(), r.Processor("m"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := filepath.Dir(filepath.Dir(e.Interpreter))
-	if err := os.Remove(filepath.Join(dir, ready)); err != nil {
+	if err := os.Remove(filepath.Join(dir, diskcache.ReadyMark)); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "half"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if e, err = s.Prepare(context.Background(), r.processor("m"), nil); err != nil {
+	if e, err = s.Prepare(context.Background(), r.Processor("m"), nil); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "half")); !os.IsNotExist(err) {
@@ -249,13 +252,13 @@ func TestBuildEndsWithItsContext(t *testing.T) {
 	t.Parallel()
 	needPip(t)
 	mark := filepath.Join(t.TempDir(), "mark")
-	r := newRepository(t, map[string]string{"m.py": "", "pyproject.toml": ownBackend,
+	r := codetest.NewRepository(t, map[string]string{"m.py": "", "pyproject.toml": ownBackend,
 		"backend.py": "import subprocess\nopen('" + mark + "', 'w').write('x')\nsubprocess.run(['sleep', '1000'])\n"})
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	done := make(chan error, 1)
 	go func() {
-		_, err := newSource(t).Prepare(ctx, r.processor("m"), nil)
+		_, err := newSource(t).Prepare(ctx, r.Processor("m"), nil)
 		done <- err
 	}()
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(5 * time.Millisecond) {
@@ -266,7 +269,7 @@ func TestBuildEndsWithItsContext(t *testing.T) {
 	cancel()
 	select {
 	case err := <-done:
-		refused(t, err, messages.Unavailable, "canceled")
+		codetest.WantError(t, err, messages.Unavailable, "canceled")
 	case <-time.After(time.Minute):
 		t.Fatal("the build goes on")
 	}
@@ -289,8 +292,8 @@ func TestReplacedPythonGetsItsOwnEnvironment(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	r, s := newRepository(t, map[string]string{"m.py": "def f(): return 1\n"}), newSource(t)
-	p := r.processor("m")
+	r, s := codetest.NewRepository(t, map[string]string{"m.py": "def f(): return 1\n"}), newSource(t)
+	p := r.Processor("m")
 	p.Python = python
 	var found []string
 	for _, version := range []string{"3.11.1", "3.11.1", "3.11.20"} {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/module"
 	runner "github.com/elasticcode/flow/internal/worker/python"
 )
 
@@ -39,7 +40,7 @@ func TestPythonReaderFindsKindsAndSettings(t *testing.T) {
 		{imports + "@actor(name=NAME)\nclass A: pass", "line 2: the name of an @actor must be a valid Python identifier in quotes"},
 	}
 	for _, c := range cases {
-		functions, reason, err := parsedFunctions(module{}, func() ([]byte, error) {
+		functions, reason, err := module.DecodeFunctions(module.Module{}, func() ([]byte, error) {
 			cmd := exec.CommandContext(t.Context(), "python3", "-I", "-S", "-c", runner.Parser)
 			cmd.Stdin = strings.NewReader(c.code)
 			return cmd.Output()
@@ -63,7 +64,7 @@ func TestPythonReaderFindsKindsAndSettings(t *testing.T) {
 
 func TestPythonReaderFindsBlobTypes(t *testing.T) {
 	t.Parallel()
-	functions, _, err := parsedFunctions(module{}, func() ([]byte, error) {
+	functions, _, err := module.DecodeFunctions(module.Module{}, func() ([]byte, error) {
 		cmd := exec.CommandContext(t.Context(), "python3", "-I", "-S", "-c", runner.Parser)
 		cmd.Stdin = strings.NewReader("import elasticcode as ec\nfrom elasticcode import File, Blob as B\nfrom other import Directory\n" +
 			"def f(a: File, b: 'B | None', c: ec.Directory, d: Directory, e: bytes, f: list[File], g: Literal['File']): pass")

@@ -6,93 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/go-git/go-git/v5"
 	"github.com/go-git/go-git/v5/plumbing"
-	"github.com/go-git/go-git/v5/plumbing/object"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
-
-// repository is a git repository in a test's directory.
-type repository struct {
-	t    testing.TB
-	dir  string
-	git  *git.Repository
-	when time.Time
-}
-
-func newRepository(t testing.TB, files map[string]string) *repository {
-	t.Helper()
-	dir := t.TempDir()
-	g, err := git.PlainInitWithOptions(dir, &git.PlainInitOptions{InitOptions: git.InitOptions{DefaultBranch: "refs/heads/main"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	r := &repository{t: t, dir: dir, git: g, when: time.Unix(1700000000, 0)}
-	r.commit("first", files)
-	return r
-}
-
-// commit writes files, commits them and gives the commit's hash.
-func (r *repository) commit(message string, files map[string]string) string {
-	r.t.Helper()
-	work, err := r.git.Worktree()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	for name, text := range files {
-		path := filepath.Join(r.dir, name)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			r.t.Fatal(err)
-		}
-		if target, ok := strings.CutPrefix(text, "-> "); ok {
-			err = os.Symlink(target, path)
-		} else {
-			mode := os.FileMode(0o600)
-			if strings.HasPrefix(text, "#!") {
-				mode = 0o700
-			}
-			err = os.WriteFile(path, []byte(text), mode)
-		}
-		if err != nil {
-			r.t.Fatal(err)
-		}
-		if _, err := work.Add(name); err != nil {
-			r.t.Fatal(err)
-		}
-	}
-	r.when = r.when.Add(time.Second)
-	author := &object.Signature{Name: "test", Email: "test@localhost", When: r.when}
-	h, err := work.Commit(message, &git.CommitOptions{Author: author, AllowEmptyCommits: true})
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	return h.String()
-}
-
-func (r *repository) branch(name string) {
-	r.t.Helper()
-	work, err := r.git.Worktree()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	if err := work.Checkout(&git.CheckoutOptions{Branch: plumbing.NewBranchReferenceName(name), Create: true}); err != nil {
-		r.t.Fatal(err)
-	}
-}
-
-func (r *repository) tag(name, commit string, annotated bool) {
-	r.t.Helper()
-	var options *git.CreateTagOptions
-	if annotated {
-		options = &git.CreateTagOptions{Tagger: &object.Signature{Name: "test", Email: "test@localhost", When: r.when}, Message: name}
-	}
-	if _, err := r.git.CreateTag(name, plumbing.NewHash(commit), options); err != nil {
-		r.t.Fatal(err)
-	}
-}
 
 func newSource(t testing.TB) *Source {
 	t.Helper()
@@ -103,35 +23,14 @@ func newSource(t testing.TB) *Source {
 	return s
 }
 
-func (r *repository) processor(module string) *messages.Processor {
-	return &messages.Processor{Gitrepo: "file://" + r.dir, Module: module}
-}
-
-// refused checks that an error is of a kind and holds texts.
-func refused(t testing.TB, err error, kind messages.KindError, texts ...string) {
-	t.Helper()
-	if err == nil {
-		t.Errorf("no error, want one with %q", texts)
-		return
-	}
-	if got := messages.InfoOf(err).GetKind(); messages.KindError(got) != kind {
-		t.Errorf("%q is of kind %s, want %s", err, got, messages.ErrorKind(kind))
-	}
-	for _, text := range texts {
-		if !strings.Contains(err.Error(), text) {
-			t.Errorf("%q does not say %q", err, text)
-		}
-	}
-}
-
 func TestReferenceNamesACommit(t *testing.T) {
-	r := newRepository(t, map[string]string{"m.py": "def f(): pass\n"})
-	first := r.commit("second", nil)
-	r.tag("v1", first, false)
-	r.tag("v1-annotated", first, true)
-	last := r.commit("third", nil)
-	r.branch("topic/one")
-	topic := r.commit("fourth", nil)
+	r := codetest.NewRepository(t, map[string]string{"m.py": "def f(): pass\n"})
+	first := r.Commit("second", nil)
+	r.Tag("v1", first, false)
+	r.Tag("v1-annotated", first, true)
+	last := r.Commit("third", nil)
+	r.Branch("topic/one")
+	topic := r.Commit("fourth", nil)
 	s := newSource(t)
 	for name, c := range map[string]struct {
 		p    *messages.Processor
@@ -146,7 +45,7 @@ func TestReferenceNamesACommit(t *testing.T) {
 		"seven digits":  {&messages.Processor{Commit: strings.ToUpper(last[:7])}, last},
 		"commit first":  {&messages.Processor{Commit: first, Branch: "main", Gittag: "none"}, first},
 	} {
-		for _, address := range []string{"file://" + r.dir, r.dir, "git+file://" + r.dir + "#egg=name"} {
+		for _, address := range []string{"file://" + r.Dir, r.Dir, "git+file://" + r.Dir + "#egg=name"} {
 			c.p.Gitrepo = address
 			if got, err := s.Resolve(context.Background(), c.p); err != nil || got != c.want {
 				t.Errorf("%s of %s: %s %v, want %s", name, address, got, err, c.want)
@@ -156,59 +55,59 @@ func TestReferenceNamesACommit(t *testing.T) {
 }
 
 func TestMirrorFollowsItsRepository(t *testing.T) {
-	r := newRepository(t, map[string]string{"m.py": ""})
+	r := codetest.NewRepository(t, map[string]string{"m.py": ""})
 	s := newSource(t)
-	p := r.processor("m")
+	p := r.Processor("m")
 	if _, err := s.Resolve(context.Background(), p); err != nil {
 		t.Fatal(err)
 	}
-	want := r.commit("more", nil)
+	want := r.Commit("more", nil)
 	if got, err := s.Resolve(context.Background(), p); err != nil || got != want {
 		t.Errorf("after a commit: %s %v, want %s", got, err, want)
 	}
 	// History is rewritten, and a branch goes.
-	first, err := r.git.ResolveRevision("HEAD~1")
+	first, err := r.Git.ResolveRevision("HEAD~1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.branch("gone")
+	r.Branch("gone")
 	if _, err := s.Resolve(context.Background(), p); err != nil {
 		t.Fatal(err)
 	}
-	work, err := r.git.Worktree()
+	work, err := r.Git.Worktree()
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, ref := range []*plumbing.Reference{plumbing.NewSymbolicReference("HEAD", "refs/heads/main"), plumbing.NewHashReference("refs/heads/main", *first)} {
-		if err := r.git.Storer.SetReference(ref); err != nil {
+		if err := r.Git.Storer.SetReference(ref); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if err := work.Reset(&git.ResetOptions{Mode: git.HardReset, Commit: *first}); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.git.Storer.RemoveReference("refs/heads/gone"); err != nil {
+	if err := r.Git.Storer.RemoveReference("refs/heads/gone"); err != nil {
 		t.Fatal(err)
 	}
-	want = r.commit("instead", nil)
+	want = r.Commit("instead", nil)
 	if got, err := s.Resolve(context.Background(), p); err != nil || got != want {
 		t.Errorf("after a rewrite: %s %v, want %s", got, err, want)
 	}
 	p.Branch = "gone"
 	_, err = s.Resolve(context.Background(), p)
-	refused(t, err, messages.NotFound, "the repository has no branch gone")
+	codetest.WantError(t, err, messages.NotFound, "the repository has no branch gone")
 }
 
 func TestPinnedCommitNeedsNoRepository(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"m.py": "def f(): pass\n"})
+	r := codetest.NewRepository(t, map[string]string{"m.py": "def f(): pass\n"})
 	s := newSource(t)
-	p := r.processor("m")
+	p := r.Processor("m")
 	commit, _, err := s.Inspect(context.Background(), p)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Rename(r.dir, r.dir+"-moved"); err != nil {
+	if err := os.Rename(r.Dir, r.Dir+"-moved"); err != nil {
 		t.Fatal(err)
 	}
 	p.ResolvedCommit = commit
@@ -218,35 +117,35 @@ func TestPinnedCommitNeedsNoRepository(t *testing.T) {
 }
 
 func TestDetachedHeadIsTheDefault(t *testing.T) {
-	r := newRepository(t, map[string]string{"m.py": ""})
-	tip := r.commit("second", nil)
-	first, err := r.git.ResolveRevision("HEAD~1")
+	r := codetest.NewRepository(t, map[string]string{"m.py": ""})
+	tip := r.Commit("second", nil)
+	first, err := r.Git.ResolveRevision("HEAD~1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.git.Storer.SetReference(plumbing.NewHashReference("HEAD", plumbing.NewHash(tip))); err != nil {
+	if err := r.Git.Storer.SetReference(plumbing.NewHashReference("HEAD", plumbing.NewHash(tip))); err != nil {
 		t.Fatal(err)
 	}
 	s := newSource(t)
-	if got, err := s.Resolve(context.Background(), r.processor("m")); err != nil || got != tip {
+	if got, err := s.Resolve(context.Background(), r.Processor("m")); err != nil || got != tip {
 		t.Errorf("%s %v, want %s", got, err, tip)
 	}
-	if err := r.git.Storer.SetReference(plumbing.NewHashReference("HEAD", *first)); err != nil {
+	if err := r.Git.Storer.SetReference(plumbing.NewHashReference("HEAD", *first)); err != nil {
 		t.Fatal(err)
 	}
-	_, err = s.Resolve(context.Background(), r.processor("m"))
-	refused(t, err, messages.Invalid, "HEAD is detached", "check out a branch")
+	_, err = s.Resolve(context.Background(), r.Processor("m"))
+	codetest.WantError(t, err, messages.Invalid, "HEAD is detached", "check out a branch")
 }
 
 func TestBrokenMirrorIsMadeAnew(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"m.py": "def f(): pass\n"})
+	r := codetest.NewRepository(t, map[string]string{"m.py": "def f(): pass\n"})
 	s := newSource(t)
-	p := r.processor("m")
+	p := r.Processor("m")
 	if _, err := s.Resolve(context.Background(), p); err != nil {
 		t.Fatal(err)
 	}
-	packs, err := filepath.Glob(filepath.Join(s.config.Dir, "mirrors", "*", "objects", "pack", "*"))
+	packs, err := filepath.Glob(filepath.Join(s.host.Dir, "mirrors", "*", "objects", "pack", "*"))
 	if err != nil || len(packs) == 0 {
 		t.Fatalf("packs %v %v", packs, err)
 	}
@@ -262,10 +161,10 @@ func TestBrokenMirrorIsMadeAnew(t *testing.T) {
 
 func TestWhatIsNotThereIsToldWithWhatIs(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{"pyfi/processors/sample.py": "", "other.py": "", "broken.py": "x = 1\ndef f(:\n  pass\n"})
-	commit := r.commit("the last change", nil)
-	r.tag("v1.0", commit, false)
-	r.branch("develop")
+	r := codetest.NewRepository(t, map[string]string{"pyfi/processors/sample.py": "", "other.py": "", "broken.py": "x = 1\ndef f(:\n  pass\n"})
+	commit := r.Commit("the last change", nil)
+	r.Tag("v1.0", commit, false)
+	r.Branch("develop")
 	empty := t.TempDir()
 	if _, err := git.PlainInit(empty, false); err != nil {
 		t.Fatal(err)
@@ -276,7 +175,7 @@ func TestWhatIsNotThereIsToldWithWhatIs(t *testing.T) {
 		kind   messages.KindError
 		says   []string
 	}{
-		"branch":      {func(p *messages.Processor) { p.Branch = "devel" }, messages.NotFound, []string{"no branch devel", "available: develop, main", r.dir}},
+		"branch":      {func(p *messages.Processor) { p.Branch = "devel" }, messages.NotFound, []string{"no branch devel", "available: develop, main", r.Dir}},
 		"tag":         {func(p *messages.Processor) { p.Gittag = "v1" }, messages.NotFound, []string{"no tag v1", "available: v1.0"}},
 		"commit":      {func(p *messages.Processor) { p.Commit = "0123456" }, messages.NotFound, []string{"no commit 0123456", commit[:10] + " the last change"}},
 		"full commit": {func(p *messages.Processor) { p.Commit = strings.Repeat("0", 40) }, messages.NotFound, []string{"no commit 0000"}},
@@ -296,10 +195,10 @@ func TestWhatIsNotThereIsToldWithWhatIs(t *testing.T) {
 		"unreachable": {func(p *messages.Processor) { p.Gitrepo = "https://name:secret-word@127.0.0.1:1/x.git" }, messages.Unavailable, []string{"https://127.0.0.1:1/x.git", "refused"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := r.processor("other")
+			p := r.Processor("other")
 			c.change(p)
 			_, _, err := s.Inspect(context.Background(), p)
-			refused(t, err, c.kind, c.says...)
+			codetest.WantError(t, err, c.kind, c.says...)
 			if err != nil && strings.Contains(err.Error(), "secret-word") {
 				t.Errorf("%v shows a credential", err)
 			}
@@ -307,60 +206,43 @@ func TestWhatIsNotThereIsToldWithWhatIs(t *testing.T) {
 	}
 }
 
-func TestCredentialsAreNeverShown(t *testing.T) {
-	for text, want := range map[string]string{
-		"https://name:pass%20word@host/x.git": "https://host/x.git",
-		"https://token@host/x.git":            "https://host/x.git",
-		"ssh://git:secret@host:22/x.git":      "ssh://git@host:22/x.git",
-		"git@host:x/y.git":                    "git@host:x/y.git",
-		"https://host/x.git#egg=x":            "https://host/x.git",
-	} {
-		a, err := parseAddress(text)
-		if err != nil || a.shown != want {
-			t.Errorf("%s is shown as %s, %v, want %s", text, a.shown, err, want)
-		}
-		hidden := a.hide("cannot get " + a.url + " as name with pass word, pass%20word, pass+word, token or secret")
-		for _, secret := range a.secrets {
-			if strings.Contains(hidden, secret) {
-				t.Errorf("%s: %s shows %s", text, hidden, secret)
-			}
-		}
-	}
-	_, err := parseAddress("https://name:secret@ho st/x")
-	refused(t, err, messages.Invalid)
-	if strings.Contains(err.Error(), "secret") {
-		t.Errorf("%v shows a credential", err)
-	}
-	a, _ := parseAddress("https://one:two@host/x")
-	b, _ := parseAddress("https://host/x")
-	if a.key() == b.key() {
-		t.Error("who has no credentials reads the mirror of who has")
-	}
-}
-
 func TestOnlyAdmittedRepositoriesAreRead(t *testing.T) {
-	r := newRepository(t, map[string]string{"m.py": ""})
+	r := codetest.NewRepository(t, map[string]string{"m.py": ""})
 	for _, c := range []struct {
 		allow, deny []string
 		kind        messages.KindError // 0: admitted
 	}{
 		{nil, nil, 0},
-		{[]string{"file://" + filepath.Dir(r.dir) + "/*"}, nil, 0},
+		{[]string{"file://" + filepath.Dir(r.Dir) + "/*"}, nil, 0},
 		{[]string{"https://host/*", "file:///*"}, nil, 0},
 		{[]string{"https://host/*"}, nil, messages.Denied},
-		{nil, []string{"*" + filepath.Base(r.dir)}, messages.Denied},
+		{nil, []string{"*" + filepath.Base(r.Dir)}, messages.Denied},
 		{[]string{"*"}, []string{"file:*"}, messages.Denied},
-		{[]string{filepath.Dir(r.dir)}, nil, messages.Denied},
+		{[]string{filepath.Dir(r.Dir)}, nil, messages.Denied},
 	} {
 		s, err := New(Config{Dir: t.TempDir(), Allow: c.allow, Deny: c.deny})
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = s.Resolve(context.Background(), r.processor("m"))
+		_, err = s.Resolve(context.Background(), r.Processor("m"))
 		if c.kind == 0 && err != nil {
 			t.Errorf("allow %v deny %v: %v", c.allow, c.deny, err)
 		} else if c.kind != 0 {
-			refused(t, err, c.kind, r.dir)
+			codetest.WantError(t, err, c.kind, r.Dir)
 		}
+	}
+}
+
+func TestTheNodesFilesAndKeysAreForAdmins(t *testing.T) {
+	r, s := codetest.NewRepository(t, map[string]string{"m.py": ""}), newSource(t)
+	p := r.Processor("m")
+	p.Apart = true
+	_, _, err := s.Inspect(t.Context(), p)
+	codetest.WantError(t, err, messages.Denied, "flowcli add repository")
+	_, err = s.mirrors.ForSubmodules(t.Context(), &messages.Processor{Apart: true, Gitrepo: "https://git.example/x"}).Admit(t.Context(), "git@git.example:y")
+	codetest.WantError(t, err, messages.Denied, "admins")
+	s.mirrors.Listed = codetest.FixedList{{Pattern: r.Dir}}
+	if _, _, err := s.Inspect(t.Context(), p); err != nil {
+		t.Error(err)
 	}
 }

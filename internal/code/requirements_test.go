@@ -4,44 +4,9 @@ import (
 	"context"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
-
-func TestRequirementsStandAlone(t *testing.T) {
-	for text, want := range map[string]bool{
-		"requests":                                         true,
-		"requests==2.31.0 # a remark":                      true,
-		"requests[socks, use_chardet] >=2,<3":              true,
-		`numpy (>=1.2) ; python_version < "3.12"`:          true,
-		"a==1\nb~=2.0; sys_platform == 'linux'":            true,
-		"a==1.0 \\\n--hash=sha256:00 \\\n--hash=sha256:01": true,
-		"--extra-index-url https://host/simple\na":         true,
-		"a @ https://host/a-1.0.whl":                       true,
-		"git+https://host/x.git@v1#egg=x":                  true,
-
-		"libs/helper":                      false,
-		"./libs/helper":                    false,
-		".":                                false,
-		"-e .":                             false,
-		"--editable=libs/helper":           false,
-		"helper-1.0-py3-none-any.whl":      false,
-		"helper.tar.gz[extra]":             false,
-		"helper @ libs/helper":             false,
-		"helper @ file:///srv/helper":      false,
-		"helper @ file://${ROOT}/helper":   false,
-		"git+file:///srv/helper":           false,
-		"-r more.txt":                      false,
-		"-c constraints.txt":               false,
-		"--constraint=constraints.txt\na":  false,
-		"--find-links wheels\nhelper==1.0": false,
-		"a\nlibs/helper":                   false,
-		`libs\helper`:                      false,
-	} {
-		if got := standAlone(stripComments(text)); got != want {
-			t.Errorf("%q stands alone: %v, want %v", text, got, want)
-		}
-	}
-}
 
 // backend builds a wheel from the Python files next to it, without downloading anything.
 const backend = `
@@ -68,10 +33,10 @@ func TestLocalRequirementsAreNotSharedBetweenRepositories(t *testing.T) {
 		"by processor": {"", "libs/helper"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var r *repository
+			var r *codetest.Repository
 			check := func(want string) {
 				t.Helper()
-				p := r.processor("m")
+				p := r.Processor("m")
 				p.Requirements = of.given
 				e, err := s.Prepare(context.Background(), p, nil)
 				if err != nil {
@@ -82,7 +47,7 @@ func TestLocalRequirementsAreNotSharedBetweenRepositories(t *testing.T) {
 				}
 			}
 			for _, whose := range []string{"one", "two"} {
-				r = newRepository(t, map[string]string{
+				r = codetest.NewRepository(t, map[string]string{
 					"m.py": "import helper\n", "requirements.txt": of.file,
 					"libs/helper/helper.py": "whose = '" + whose + "'\n", "libs/helper/backend.py": backend,
 					"libs/helper/pyproject.toml": "[build-system]\nrequires = []\nbuild-backend = 'backend'\nbackend-path = ['.']\n",
@@ -90,60 +55,24 @@ func TestLocalRequirementsAreNotSharedBetweenRepositories(t *testing.T) {
 				check(whose)
 			}
 			if of.given == "" {
-				r.commit("more", map[string]string{"libs/helper/helper.py": "whose = 'a later commit'\n"})
+				r.Commit("more", map[string]string{"libs/helper/helper.py": "whose = 'a later commit'\n"})
 				check("a later commit")
 			}
 		})
 	}
 }
 
-// An address must never be read as that of another repository.
-func TestAddressIsReadAsGitReadsIt(t *testing.T) {
-	for text, want := range map[string]string{ // the URL passed to go-git; empty if rejected
-		"file:///home/C#/app":               "file:///home/C%23/app",
-		"file:///home/a?b":                  "file:///home/a%3Fb",
-		"file:///home/a%20b/":               "file:///home/a%20b",
-		"/home/C#/app/":                     "file:///home/C%23/app",
-		"FILE://localhost/home":             "file:///home",
-		"ssh://git@Host/a#b?c":              "ssh://git@host/a%23b%3Fc",
-		"ssh://git@host/a/":                 "ssh://git@host/a",
-		"ssh://git@host:2222/~ann/a":        "git@host:2222:~ann/a",
-		"ssh://git@host/~/a":                "git@host:22:~/a",
-		"git@Host:Ann/a#b/":                 "git@host:Ann/a#b",
-		"git@host:2222:a":                   "git@host:./2222:a",
-		"https://HOST/Ann/a.git/":           "https://host/Ann/a.git",
-		"https://host/%61.git":              "https://host/a.git",
-		"git+https://host/a.git#egg=a":      "https://host/a.git",
-		"https://host/a.git#main":           "",
-		"https://host/a.git?":               "",
-		"https://host/a.git?ref=main":       "",
-		"https://host/C%23/a.git":           "",
-		"https://host/ann%2fa.git":          "",
-		"https://host/a.git#egg=a&subdir=b": "",
-		"https://host/a.git#subdirectory=b": "",
-		"https://host/100%25.git":           "",
-	} {
-		a, err := parseAddress(text)
-		if a.url != want {
-			t.Errorf("%s is read as %q, %v; want %q", text, a.url, err, want)
-		}
-		if want == "" {
-			refused(t, err, messages.Invalid, "read repository")
-		}
-	}
-}
-
 func TestHashSignIsPartOfARepositoryPath(t *testing.T) {
-	r := newRepository(t, map[string]string{"m.py": "def f(): pass\n"})
+	r := codetest.NewRepository(t, map[string]string{"m.py": "def f(): pass\n"})
 	s := newSource(t)
 	for _, rest := range []string{"#main", "?ref=main"} {
-		p := r.processor("m")
+		p := r.Processor("m")
 		p.Gitrepo += rest
 		_, err := s.Resolve(context.Background(), p)
-		refused(t, err, messages.NotFound, "no such file")
+		codetest.WantError(t, err, messages.NotFound, "no such file")
 	}
 	// A processor may have been stored when everything after # was ignored.
-	p := r.processor("m")
+	p := r.Processor("m")
 	commit, err := s.Resolve(context.Background(), p)
 	if err != nil {
 		t.Fatal(err)

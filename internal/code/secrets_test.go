@@ -8,14 +8,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
 // provideSecrets uses each secret's name as its ID, and gives every secret the same value.
 func provideSecrets(s *Source, value string) {
-	s.config.BuildSecrets = func(_ context.Context, secrets []string) (Secrets, error) {
+	s.buildSecrets = func(_ context.Context, secrets []string) (build.Secrets, error) {
 		variable, name, _ := strings.Cut(secrets[0], "=")
-		return Secrets{Values: map[string]string{variable: value}, IDs: map[string]string{variable: name}, Mask: strings.NewReplacer(value, "***").Replace}, nil
+		return build.Secrets{Values: map[string]string{variable: value}, IDs: map[string]string{variable: name}, Mask: strings.NewReplacer(value, "***").Replace}, nil
 	}
 }
 
@@ -25,7 +27,7 @@ func TestPrivatePythonPackagesNeedTheSecret(t *testing.T) {
 	s, private := newSource(t), t.TempDir()
 	makeWheel(t, private)
 	provideSecrets(s, private)
-	p := newRepository(t, map[string]string{"m.py": "import little"}).processor("m")
+	p := codetest.NewRepository(t, map[string]string{"m.py": "import little"}).Processor("m")
 	p.BuildSecrets = []string{"PIP_FIND_LINKS=wheels"}
 	e, said, err := prepareWith(t, s, p, "little")
 	if err != nil || strings.Contains(said, private) || !strings.Contains(said, "***") || evaluate(t, e, "m.little.answer") != "42" {
@@ -37,7 +39,7 @@ func TestPrivatePythonPackagesNeedTheSecret(t *testing.T) {
 	}
 	p.BuildSecrets = []string{"PIP_FIND_LINKS=other"}
 	_, _, err = prepareWith(t, s, p, "little")
-	refused(t, err, messages.Invalid, "little")
+	codetest.WantError(t, err, messages.Invalid, "little")
 }
 
 func TestNpmGetsTheSecretButTheBuildCommandDoesNot(t *testing.T) {
@@ -52,8 +54,8 @@ func TestNpmGetsTheSecretButTheBuildCommandDoesNot(t *testing.T) {
 		}
 		return denied
 	})
-	p := newRepository(t, map[string]string{"package.json": `{"dependencies":{"private":"1"}}`, "m.js": "exports.f = () => require('private')",
-		".npmrc": strings.TrimPrefix(registry.url, "http:") + "/:_authToken=${NPM_TOKEN}\n"}).processor("m")
+	p := codetest.NewRepository(t, map[string]string{"package.json": `{"dependencies":{"private":"1"}}`, "m.js": "exports.f = () => require('private')",
+		".npmrc": strings.TrimPrefix(registry.url, "http:") + "/:_authToken=${NPM_TOKEN}\n"}).Processor("m")
 	p.BuildSecrets, p.Build = []string{"NPM_TOKEN=npm"}, `printf "[$NPM_TOKEN]" > seen`
 	e, got := prepareAndCall(t, s, p)
 	if seen, err := os.ReadFile(filepath.Join(e.Dir, "seen")); got != "private" || string(seen) != "[]" {
@@ -61,14 +63,5 @@ func TestNpmGetsTheSecretButTheBuildCommandDoesNot(t *testing.T) {
 	}
 	p.BuildSecrets = nil
 	_, err := s.Prepare(t.Context(), p, nil)
-	refused(t, err, messages.Invalid, "401")
-}
-
-func TestSecretAtTheEndOfALongLineIsMasked(t *testing.T) {
-	t.Parallel()
-	output := &lines{progress: func(string) {}, mask: strings.NewReplacer("secret-value", "***").Replace}
-	start := strings.Repeat("x", maxLine-6)
-	if _, err := output.Write([]byte(start + "secret-value and more\n")); err != nil || output.last[0] != start+"*** an" {
-		t.Errorf("got %q, %v", output.last, err)
-	}
+	codetest.WantError(t, err, messages.Invalid, "401")
 }

@@ -9,13 +9,15 @@ import (
 	"testing"
 
 	"github.com/go-git/go-git/v5/plumbing"
+
+	"github.com/elasticcode/flow/internal/code/codetest"
 )
 
 // shape is a repository layout from docs/reference/repositories.md.
 type shape struct {
 	module string // default pkg.m
 	files  map[string]string
-	change func(t *testing.T, r *repository)
+	change func(t *testing.T, r *codetest.Repository)
 	call   string // default m.f()
 	want   string // default 42, which the required package returns
 }
@@ -36,7 +38,7 @@ func shapes() map[string]shape {
 		return files
 	}
 	content := strings.Repeat("long", 100)
-	oid, pointer := pointerTo(content)
+	oid, pointer := codetest.LFSPointer(content)
 	return map[string]shape{
 		"Python files alone":                   {files: map[string]string{"pkg/m.py": "def f(): return 42\n"}},
 		"`requirements.txt`":                   {files: pkg("requirements.txt", "little==1.0\n")},
@@ -50,7 +52,7 @@ func shapes() map[string]shape {
 		"setuptools and several top-level folders": {files: pkg("other/__init__.py", "", "pyproject.toml", built("setuptools", "setuptools.build_meta"))},
 		"hatchling": {files: pkg("pkg/m.py", "import little, importlib.metadata\ndef f(): return importlib.metadata.version('pkg')\n",
 			"pyproject.toml", strings.Replace(built("hatchling", "hatchling.build"), "version = \"1\"", "dynamic = [\"version\"]", 1)),
-			change: func(t *testing.T, r *repository) { r.tag("2.5", r.commit("release", nil), true) }, want: "2.5"},
+			change: func(t *testing.T, r *codetest.Repository) { r.Tag("2.5", r.Commit("release", nil), true) }, want: "2.5"},
 		"flit":   {files: pkg("pyproject.toml", built("flit_core", "flit_core.buildapi"))},
 		"Poetry": {files: pkg("pyproject.toml", "[tool.poetry]\nname = \"pkg\"\nversion = \"1\"\n[tool.poetry.dependencies]\nlittle = \"*\"\n[build-system]\nrequires = [\"poetry-core\"]\nbuild-backend = \"poetry.core.masonry.api\"\n")},
 		"PDM":    {files: pkg("pyproject.toml", built("pdm-backend", "pdm.backend"))},
@@ -62,18 +64,18 @@ func shapes() map[string]shape {
 		"data files beside the modules": {files: pkg("pkg/words.txt", "a word", "pkg/m.py", "import os\ndef f(): return open(os.path.join(os.path.dirname(__file__), 'words.txt')).read()\n",
 			"pyproject.toml", built("flit_core", "flit_core.buildapi")), want: "a word"},
 		"a module that is a symbolic link": {module: "linked", files: map[string]string{"lib/real.py": "def f(): return 42\n", "linked.py": "-> lib/real.py"}},
-		"submodules": {files: map[string]string{"pkg/m.py": "from vendored import part\ndef f(): return part.x\n"}, change: func(t *testing.T, r *repository) {
-			part := newRepository(t, map[string]string{"part.py": "x = 42\n"})
-			head, err := part.git.Reference(plumbing.HEAD, true)
+		"submodules": {files: map[string]string{"pkg/m.py": "from vendored import part\ndef f(): return part.x\n"}, change: func(t *testing.T, r *codetest.Repository) {
+			part := codetest.NewRepository(t, map[string]string{"part.py": "x = 42\n"})
+			head, err := part.Git.Reference(plumbing.HEAD, true)
 			if err != nil {
 				t.Fatal(err)
 			}
-			r.submodule("vendored", head.Hash().String())
-			r.commit("with a part", map[string]string{".gitmodules": "[submodule \"v\"]\n\tpath = vendored\n\turl = " + part.dir + "\n"})
+			r.Submodule("vendored", head.Hash().String())
+			r.Commit("with a part", map[string]string{".gitmodules": "[submodule \"v\"]\n\tpath = vendored\n\turl = " + part.Dir + "\n"})
 		}},
 		"Git LFS files": {files: map[string]string{"pkg/m.py": "import os\ndef f(): return os.path.getsize(os.path.join(os.path.dirname(__file__), 'model.bin'))\n", "pkg/model.bin": pointer},
-			change: func(t *testing.T, r *repository) {
-				object := filepath.Join(r.dir, ".git", "lfs", "objects", oid[:2], oid[2:4], oid)
+			change: func(t *testing.T, r *codetest.Repository) {
+				object := filepath.Join(r.Dir, ".git", "lfs", "objects", oid[:2], oid[2:4], oid)
 				if err := os.MkdirAll(filepath.Dir(object), 0o700); err != nil {
 					t.Fatal(err)
 				}
@@ -118,11 +120,11 @@ func TestEveryShapeOfARepositoryRuns(t *testing.T) {
 			if c.files["requirements.txt"]+c.files["pyproject.toml"]+c.files["setup.py"] != "" {
 				needPip(t)
 			}
-			r := newRepository(t, c.files)
+			r := codetest.NewRepository(t, c.files)
 			if c.change != nil {
 				c.change(t, r)
 			}
-			p := r.processor(either(c.module, "pkg.m"))
+			p := r.Processor(either(c.module, "pkg.m"))
 			commit, functions, err := s.Inspect(context.Background(), p)
 			if err != nil || len(functions) != 1 || functions[0].Name != "f" {
 				t.Fatalf("functions %v, %v", functions, err)

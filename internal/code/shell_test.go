@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -50,11 +51,11 @@ func TestMainPartOfAScriptDoesNotRun(t *testing.T) {
 		"[ \"$0\" = \"$BASH_SOURCE\" ] || return 0\npurge":                      "lib plain",
 		`(return 0 2>/dev/null) || purge`:                                       "lib plain",
 	} {
-		r := newRepository(t, map[string]string{"bin/tool.sh": "\ufeff" + shellTool + ending + "\n", "bin/lib.sh": "lib=lib\n"})
-		if _, _, err := s.Inspect(t.Context(), r.processor("tool")); err != nil {
+		r := codetest.NewRepository(t, map[string]string{"bin/tool.sh": "\ufeff" + shellTool + ending + "\n", "bin/lib.sh": "lib=lib\n"})
+		if _, _, err := s.Inspect(t.Context(), r.Processor("tool")); err != nil {
 			t.Errorf("%s: %v", ending, err)
 		}
-		e, err := s.Prepare(t.Context(), r.processor("tool"), nil)
+		e, err := s.Prepare(t.Context(), r.Processor("tool"), nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,28 +72,12 @@ func TestUnclearCommandIsRejectedButKeepsRunningOnceStored(t *testing.T) {
 	t.Parallel()
 	s := newSource(t)
 	for _, ending := range []string{"purge", "ls >/dev/null", "[ -d / ] && purge", "purge\nmain \"$@\""} {
-		r := newRepository(t, map[string]string{"tool.sh": shellTool + ending + "\n", "lib.sh": "lib=lib\n"})
-		_, _, err := s.Inspect(t.Context(), r.processor("tool"))
-		refused(t, err, messages.Invalid, "the command in line 7 would run before every call")
-		e, err := s.Prepare(t.Context(), r.processor("tool"), nil)
+		r := codetest.NewRepository(t, map[string]string{"tool.sh": shellTool + ending + "\n", "lib.sh": "lib=lib\n"})
+		_, _, err := s.Inspect(t.Context(), r.Processor("tool"))
+		codetest.WantError(t, err, messages.Invalid, "the command in line 7 would run before every call")
+		e, err := s.Prepare(t.Context(), r.Processor("tool"), nil)
 		if err != nil || len(e.Notes) != 1 || !strings.HasSuffix(callStatus(t, e), "lib plain") {
 			t.Errorf("%s: notes %q, error %v", ending, e.Notes, err)
-		}
-	}
-}
-
-func TestCarriageReturnsInAScript(t *testing.T) {
-	for text, want := range map[string]string{
-		"f() {\n  echo a\r\n}\n":                       "line 2 ends with CRLF",
-		"f() { :; }\n\r\ng() { :; }\n":                 "line 2 ends with CRLF",
-		"f() {\n  echo \"a\"\r\n}\n":                   "line 2 ends with CRLF",
-		"f() {\n  cat <<EOF\na\nEOF\r\n}\n":            "line 4 ends with CRLF",
-		"# a comment\r\nf() { echo 'a\r\nb'; }\n":      "",
-		"f() {\n  cat <<EOF\nHTTP/1.1\r\n\r\nEOF\n}\n": "",
-	} {
-		_, err := shellFunctions([]byte(text), "f.sh")
-		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: got %v, want %q", text, err, want)
 		}
 	}
 }

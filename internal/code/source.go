@@ -4,13 +4,15 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os"
-	"os/exec"
 	"path"
-	"path/filepath"
-	"sync/atomic"
 	"time"
 
+	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/diskcache"
+	"github.com/elasticcode/flow/internal/code/gitrepo"
+	"github.com/elasticcode/flow/internal/code/golang"
+	"github.com/elasticcode/flow/internal/code/module"
+	"github.com/elasticcode/flow/internal/code/python"
 	"github.com/elasticcode/flow/internal/code/storedrepo"
 	"github.com/elasticcode/flow/messages"
 )
@@ -19,17 +21,17 @@ import (
 type Config struct {
 	Dir    string // mirrors, checkouts and environments are made in it
 	Logger *slog.Logger
-	Python string   // interpreter for processors that name none; empty: python3
-	Allow  []string // patterns of repositories that are admitted; none: all
-	Deny   []string // patterns of repositories that are refused, whatever Allow says
-	Listed Listed   // nil: the network says nothing of repositories
+	Python string         // interpreter for processors that name none; empty: python3
+	Allow  []string       // patterns of repositories that are admitted; none: all
+	Deny   []string       // patterns of repositories that are refused, whatever Allow says
+	Listed gitrepo.Listed // nil: the network says nothing of repositories
 
 	// Stored reads the repositories that the network stores. It is nil outside a network.
 	Stored storedrepo.Reader
 	// CodeStore returns the store for the context of a call of Prepare. It and its result can be nil.
 	CodeStore func(context.Context) CodeStore
 	// BuildSecrets decrypts a processor's build secrets, which are given as VARIABLE=NAME.
-	BuildSecrets func(ctx context.Context, secrets []string) (Secrets, error)
+	BuildSecrets func(ctx context.Context, secrets []string) (build.Secrets, error)
 	// PipOnly selects pip for all Python packages, even if uv is available.
 	PipOnly bool
 
@@ -37,10 +39,10 @@ type Config struct {
 	// but the node's own settings.
 	Inherit func(name string) bool
 	// Separate keeps builds apart from the node; nil: they run as it does.
-	Separate Separate
+	Separate build.Separate
 
-	Retention Retention        // of checkouts and environments
-	Now       func() time.Time // nil: time.Now
+	Retention diskcache.Retention // of checkouts and environments
+	Now       func() time.Time    // nil: time.Now
 }
 
 func (c *Config) defaults() {
@@ -53,34 +55,18 @@ func (c *Config) defaults() {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
-	if c.Retention.Unused == 0 {
-		c.Retention.Unused = MaxUnused
-	}
-	if c.Retention.Bytes == 0 {
-		c.Retention.Bytes = MaxUnusedBytes
-	}
 }
 
 // Source gets code ready to run. Its methods may be called from many goroutines.
 type Source struct {
-	config       Config
-	rules        rules
-	limited      bool // it reads for somebody who may not use the files and keys of the node's user
+	mirrors      *gitrepo.Mirrors
+	host         build.Host // a value, so that each copy of the Source has its own
+	python       *python.Toolchain
+	modules      *diskcache.Memo[moduleText]
+	codeStore    func(context.Context) CodeStore
+	buildSecrets func(ctx context.Context, secrets []string) (build.Secrets, error)
 	noDebugging  bool
-	locks        *locks
-	interpreters *interpreters
-	modules      *resultCache[moduleText]
-	parsed       *resultCache[[]byte]
-	git          string        // the git program; empty: there is none
-	installs     chan struct{} // full: as many installers run as may at once
-	secrets      Secrets       // of the processor that is being prepared
-	deployment   *deployment   // nil unless the network stores the code that is being prepared
-	uvFailed     *atomic.Int64 // when uv last failed to install, in Unix seconds
 }
-
-// maxInstalls is how many environments get packages at once: that takes minutes
-// of processor and network. What is quickly made does not wait for them.
-const maxInstalls = 2
 
 // New makes a Source.
 func New(config Config) (*Source, error) {
@@ -88,35 +74,25 @@ func New(config Config) (*Source, error) {
 		return nil, fmt.Errorf("cannot create source cache: no directory is set")
 	}
 	config.defaults()
-	watchRedirects()
-	dir, err := filepath.Abs(config.Dir)
+	cache, err := diskcache.New(config.Dir, config.Retention, config.Logger, config.Now)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create source cache: %w", err)
 	}
-	config.Dir = dir
-	for _, part := range []string{"mirrors", "checkouts", "environments", "locks"} {
-		if err := os.MkdirAll(filepath.Join(dir, part), 0o700); err != nil {
-			return nil, fmt.Errorf("cannot create source cache: %w", err)
-		}
-	}
-	program, _ := exec.LookPath("git") // without it only repositories on this machine cannot be read
+	mirrors := gitrepo.New(cache, config.Allow, config.Deny)
+	mirrors.Listed, mirrors.Stored = config.Listed, config.Stored
 	return &Source{
-		git: program, installs: make(chan struct{}, maxInstalls), uvFailed: new(atomic.Int64),
-		config: config, rules: rules{allow: config.Allow, deny: config.Deny},
-		locks: newLocks(filepath.Join(dir, "locks")), interpreters: newInterpreters(),
-		modules: new(resultCache[moduleText]), parsed: new(resultCache[[]byte]),
+		mirrors:      mirrors,
+		host:         *build.NewHost(cache, config.Inherit, config.Separate),
+		python:       &python.Toolchain{DefaultInterpreter: config.Python, PipOnly: config.PipOnly},
+		modules:      new(diskcache.Memo[moduleText]),
+		codeStore:    config.CodeStore,
+		buildSecrets: config.BuildSecrets,
 	}, nil
 }
 
-// Resolve gives the full hash of the commit that a processor's commit, tag or
-// branch names, in this order; without any, of the repository's own default.
-func (s *Source) Resolve(ctx context.Context, p *messages.Processor) (string, error) {
-	commit := ""
-	err := s.withMirror(ctx, p.GetGitrepo(), func(m *mirror) (err error) {
-		commit, err = m.resolve(ctx, p)
-		return err
-	})
-	return commit, err
+// Retire removes unused checkouts and environments, as described at [diskcache.Cache.Retire].
+func (s *Source) Retire(ctx context.Context, inUse []messages.Environment) error {
+	return s.host.Retire(ctx, inUse)
 }
 
 // Inspect gives the commit that a processor names and the public functions of
@@ -126,19 +102,16 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	if name, ok := messages.BuiltinOf(p.GetGitrepo()); ok {
 		return s.inspectBuiltin(ctx, p, name)
 	}
-	if p.GetApart() {
-		s = s.limit()
-	}
 	var commit string
 	var read moduleText
-	err := s.withMirror(ctx, p.GetGitrepo(), func(m *mirror) (err error) {
-		if commit, err = m.resolve(ctx, p); err != nil {
+	err := s.mirrorsFor(p).WithMirror(ctx, p.GetGitrepo(), func(m *gitrepo.Mirror) (err error) {
+		if commit, err = m.Resolve(ctx, p); err != nil {
 			return err
 		}
 		read, err = s.cachedModule(m, commit, p)
 		return err
 	})
-	found, text := read.module, read.text
+	found, text := read.Module, read.text
 	if err != nil {
 		return "", nil, err
 	}
@@ -147,7 +120,7 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	}
 	image := ""
 	if p.GetUseContainer() {
-		if image, err = s.pinnedImage(ctx, p, found.language); err != nil {
+		if image, err = s.pinnedImage(ctx, p, found.Language); err != nil {
 			return "", nil, err
 		}
 	}
@@ -158,32 +131,32 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	if err != nil {
 		return "", nil, err
 	}
-	functions, err := code.functions(ctx, p, found, commit, text)
+	functions, err := code.Functions(ctx, p, found, commit, text)
 	if err != nil {
 		return "", nil, err
 	}
 	for _, f := range functions {
-		f.Edition = found.table.GetEdition()
+		f.Edition = found.Table.GetEdition()
 	}
 	return messages.PinnedCommitIn(image, commit, p.GetOverrides()), functions, nil
 }
 
-func (s *Source) cachedModule(m *mirror, commit string, p *messages.Processor) (moduleText, error) {
-	return s.modules.get(keyOf(m.address.key(), commit, p.GetModule(), p.GetModulepath(), p.GetApp()), func() (moduleText, int, error) {
+func (s *Source) cachedModule(m *gitrepo.Mirror, commit string, p *messages.Processor) (moduleText, error) {
+	return s.modules.Get(diskcache.Key(m.Key(), commit, p.GetModule(), p.GetModulepath(), p.GetApp()), func() (moduleText, int, error) {
 		read, err := readModule(m, commit, p)
-		return read, len(read.text) + 100*len(read.programs), err
+		return read, len(read.text) + 100*len(read.Programs), err
 	})
 }
 
-func readModule(m *mirror, commit string, p *messages.Processor) (read moduleText, err error) {
-	tree, err := m.tree(commit)
+func readModule(m *gitrepo.Mirror, commit string, p *messages.Processor) (read moduleText, err error) {
+	tree, err := m.Tree(commit)
 	if err != nil {
 		return read, err
 	}
-	if read.module, err = findCode(tree, p); err != nil || read.programs != nil {
+	if read.Module, err = findCode(tree, p); err != nil || read.Programs != nil {
 		return read, err
 	}
-	read.text, err = readFile(tree, read.file)
+	read.text, err = gitrepo.ReadFile(tree, read.File)
 	return read, err
 }
 
@@ -196,20 +169,20 @@ func (s *Source) prepare(ctx context.Context, p *messages.Processor, progress fu
 	if name, ok := messages.BuiltinOf(p.GetGitrepo()); ok {
 		return s.prepareBuiltin(ctx, p, name)
 	}
-	c, err := s.forSubmodules(ctx, p).checkout(ctx, p, progress)
+	c, err := s.mirrors.ForSubmodules(ctx, p).Checkout(ctx, p, findCode, progress)
 	if err != nil {
 		return messages.Environment{}, err
 	}
-	if err := checkBuild(p, c.module); err != nil {
+	if err := checkBuild(p, c.Module); err != nil {
 		return messages.Environment{}, err
 	}
 	if s, err = s.withSecrets(ctx, p); err != nil {
 		return messages.Environment{}, err
 	}
-	e := messages.Environment{Language: c.module.language, Dir: c.dir, Commit: c.commit, Module: c.module.name, Notes: c.notes}
-	e.Debug = s.debugSession(p, c.commit)
+	e := messages.Environment{Language: c.Module.Language, Dir: c.Dir, Commit: c.Commit, Module: c.Module.Name, Notes: c.Notes}
+	e.Debug = s.debugSession(p, c.Commit)
 	e.EarlyVariables = p.GetCommitLevel() >= messages.LevelEarlyVariables
-	if table := c.module.table; table != nil {
+	if table := c.Module.Table; table != nil {
 		e.Edition, e.Root = table.Edition, path.Dir(table.File)
 	}
 	e.FixedHashes, e.Functions = s.needsFixedHashes(ctx, p, c), s.functionsWithBlobs(ctx, p, c)
@@ -222,32 +195,59 @@ func (s *Source) prepare(ctx context.Context, p *messages.Processor, progress fu
 		}
 	}
 	if e.Language == messages.Go {
-		err := s.prepareGo(ctx, c, p.GetBuild(), progress, &e)
+		err := golang.Prepare(ctx, &s.host, c, p.GetBuild(), progress, &e)
 		return e, err
 	}
 	if image := messages.PinnedImage(p.GetResolvedCommit()); image != "" {
 		return e, s.contain(ctx, p, c, image, progress, &e)
 	}
-	code, err := s.languageOf(ctx, p, c.module)
+	code, err := s.languageOf(ctx, p, c.Module)
 	if err != nil {
 		return messages.Environment{}, err
 	}
-	if err := code.prepare(ctx, p, c, progress, &e); err != nil {
+	if err := code.Prepare(ctx, p, c, progress, &e); err != nil {
 		return messages.Environment{}, err
 	}
 	return e, nil
 }
 
 // checkBuild rejects a build command that would not run, and the settings that Go does not support.
-func checkBuild(p *messages.Processor, m module) error {
-	if m.language == messages.Go {
-		return checkGoApp(p)
+func checkBuild(p *messages.Processor, m module.Module) error {
+	if m.Language == messages.Go {
+		return golang.CheckApp(p)
 	}
-	if p.GetBuild() == "" || m.language == messages.NodeJS || m.language == messages.Python && !p.GetUseContainer() {
+	if p.GetBuild() == "" || m.Language == messages.NodeJS || m.Language == messages.Python && !p.GetUseContainer() {
 		return nil
 	}
-	if m.language == messages.Python {
-		return messages.Errorf(messages.Invalid, "read module", m.name, "--build is not supported for Python in a container").WithHint("generate the files in the image, and pass --build ''")
+	if m.Language == messages.Python {
+		return messages.Errorf(messages.Invalid, "read module", m.Name, "--build is not supported for Python in a container").WithHint("generate the files in the image, and pass --build ''")
 	}
-	return messages.Errorf(messages.Invalid, "read module", m.name, "--build is only for Python, Node.js and Go").WithHint("to clear the build command, pass --build ''")
+	return messages.Errorf(messages.Invalid, "read module", m.Name, "--build is only for Python, Node.js and Go").WithHint("to clear the build command, pass --build ''")
+}
+
+// moduleText is a module and the content of its file.
+type moduleText struct {
+	module.Module
+	text []byte
+}
+
+// With returns a copy of s whose builds inherit other variables and use another isolation.
+func (s *Source) With(inherit func(name string) bool, separate build.Separate) *Source {
+	other := *s
+	other.host.Inherit, other.host.Separate = inherit, separate
+	return &other
+}
+
+// withSecrets returns a copy of s whose installers receive a processor's build secrets.
+func (s *Source) withSecrets(ctx context.Context, p *messages.Processor) (*Source, error) {
+	if len(p.GetBuildSecrets()) == 0 {
+		return s, nil
+	}
+	if s.buildSecrets == nil {
+		return nil, messages.Errorf(messages.Unavailable, "build environment", p.GetModule(), "installing the packages requires secrets, but this node has no access to secrets")
+	}
+	other := *s
+	var err error
+	other.host.Secrets, err = s.buildSecrets(ctx, p.GetBuildSecrets())
+	return &other, err
 }

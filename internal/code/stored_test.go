@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
 	"github.com/elasticcode/flow/internal/code/storedrepo"
 	"github.com/elasticcode/flow/messages"
 )
@@ -34,7 +35,7 @@ func (h *storedHistory) read(_ context.Context, q *messages.ReadRepositoryReques
 
 func TestMirrorFollowsAStoredRepository(t *testing.T) {
 	s, h := newSource(t), &storedHistory{}
-	s.config.Stored = h.read
+	s.mirrors.Stored = h.read
 	p := &messages.Processor{Gitrepo: "cluster:shop", Module: "shop"}
 	first := h.commit("def price(amount: int): return 1\n")
 	commit, functions, err := s.Inspect(t.Context(), p)
@@ -54,23 +55,5 @@ func TestMirrorFollowsAStoredRepository(t *testing.T) {
 	h.commits = nil // another user creates a repository with the name of the deleted one
 	h.commit("def price(): return 4\n")
 	_, err = s.Resolve(t.Context(), old)
-	refused(t, err, messages.NotFound, "no commit")
-}
-
-func TestStoredRepositoriesFollowTheRules(t *testing.T) {
-	s := newSource(t)
-	_, err := s.limit().admitted(t.Context(), "cluster:shop")
-	refused(t, err, messages.Denied, "permission")
-	s.config.Listed = fixedList{{Pattern: "https://git.example/*"}}
-	_, err = s.admitted(t.Context(), "cluster:shop")
-	refused(t, err, messages.Denied, "allow list")
-	s.config.Listed = fixedList{{Pattern: "cluster:*"}}
-	if _, err := s.admitted(t.Context(), "cluster:shop"); err != nil {
-		t.Error(err)
-	}
-	for _, text := range []string{"cluster:team/shop", "cluster:shop.git", "git@cluster:shop", "git+cluster:shop"} {
-		if a, err := parseAddress(text); err != nil || !a.isSSH() || a.key() == storedAddress("shop").key() {
-			t.Errorf("%s is not an SSH address with its own mirror: %+v (%v)", text, a, err)
-		}
-	}
+	codetest.WantError(t, err, messages.NotFound, "no commit")
 }

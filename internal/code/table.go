@@ -7,6 +7,8 @@ import (
 
 	"github.com/go-git/go-git/v5/plumbing/object"
 
+	"github.com/elasticcode/flow/internal/code/gitrepo"
+	"github.com/elasticcode/flow/internal/code/module"
 	tables "github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
@@ -17,20 +19,17 @@ func (s *Source) Project(ctx context.Context, p *messages.Processor) (table *mes
 	if _, builtin := messages.BuiltinOf(p.GetGitrepo()); builtin {
 		return nil, nil
 	}
-	if p.GetApart() {
-		s = s.limit()
-	}
-	err = s.withMirror(ctx, p.GetGitrepo(), func(m *mirror) error {
-		commit, err := m.resolve(ctx, p)
+	err = s.mirrorsFor(p).WithMirror(ctx, p.GetGitrepo(), func(m *gitrepo.Mirror) error {
+		commit, err := m.Resolve(ctx, p)
 		if err != nil {
 			return err
 		}
 		if p.GetModule()+p.GetModulepath() != "" {
 			read, err := s.cachedModule(m, commit, p)
-			table = read.table
+			table = read.Table
 			return err
 		}
-		tree, err := m.tree(commit)
+		tree, err := m.Tree(commit)
 		if err == nil {
 			table, err = tables.At(filesOf(tree), ".")
 		}
@@ -40,10 +39,10 @@ func (s *Source) Project(ctx context.Context, p *messages.Processor) (table *mes
 }
 
 // findCode returns a processor's module, with the table that applies to it.
-func findCode(tree *object.Tree, p *messages.Processor) (module, error) {
+func findCode(tree *object.Tree, p *messages.Processor) (module.Module, error) {
 	found, err := findModule(tree, p)
-	if err == nil && found.table == nil {
-		found.table, err = tables.Of(filesOf(tree), found.file, found.language)
+	if err == nil && found.Table == nil {
+		found.Table, err = tables.Of(filesOf(tree), found.File, found.Language)
 	}
 	return found, err
 }
@@ -51,10 +50,10 @@ func findCode(tree *object.Tree, p *messages.Processor) (module, error) {
 // filesOf reads project files from a tree. One that is too large for a module counts as missing.
 func filesOf(tree *object.Tree) tables.Reader {
 	return func(file string) ([]byte, error) {
-		if !isFile(tree, file) {
+		if !gitrepo.IsFile(tree, file) {
 			return nil, fs.ErrNotExist
 		}
-		text, err := readFile(tree, file)
+		text, err := gitrepo.ReadFile(tree, file)
 		if errors.Is(err, messages.Exhausted) {
 			return nil, fs.ErrNotExist
 		}

@@ -4,11 +4,13 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/elasticcode/flow/internal/code/codetest"
 )
 
 func TestParametersHaveTheirDeclaredTypes(t *testing.T) {
 	t.Parallel()
-	r := newRepository(t, map[string]string{
+	r := codetest.NewRepository(t, map[string]string{
 		"py.py": "def f(a: 'float', b: str = None, *, c=1): pass\n",
 		"js.js": "/** @param {number} a\n * @param {string} [b] */\nexports.f = (a, b, {c} = {}) => 1",
 	})
@@ -17,7 +19,7 @@ func TestParametersHaveTheirDeclaredTypes(t *testing.T) {
 			if _, err := exec.LookPath("node"); err != nil && module == "js" {
 				t.Skip("SKIPPED: there is no Node.js")
 			}
-			_, functions, err := newSource(t).Inspect(t.Context(), r.processor(module))
+			_, functions, err := newSource(t).Inspect(t.Context(), r.Processor(module))
 			if err != nil || signatures(functions) != "f(a,b?,=c?)" {
 				t.Fatalf("it has %s, %v", signatures(functions), err)
 			}

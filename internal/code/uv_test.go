@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/code/codetest"
+	"github.com/elasticcode/flow/internal/code/python"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -49,7 +51,7 @@ func sourceWithWheels(t *testing.T) (s *Source, wheels string) {
 		t.Skip("SKIPPED: the uv on PATH would be used instead of the node's own copy")
 	}
 	s, wheels = newSource(t), t.TempDir()
-	s.config.PipOnly = false
+	s.python.PipOnly = false
 	t.Setenv("PIP_FIND_LINKS", wheels)
 	t.Setenv("PIP_CONFIG_FILE", os.DevNull)
 	for _, version := range []string{"1", "2"} {
@@ -61,7 +63,7 @@ func sourceWithWheels(t *testing.T) (s *Source, wheels string) {
 // publishUV adds a package uv whose program is a shell script.
 func publishUV(t *testing.T, wheels, script string) {
 	t.Helper()
-	_, version, _ := strings.Cut(uvPackage, "==")
+	_, version, _ := strings.Cut(python.UVPackage, "==")
 	writeWheel(t, wheels, "uv", version, map[string]string{"uv-" + version + ".data/scripts/uv": "#!/bin/sh\n" + script})
 }
 
@@ -82,16 +84,16 @@ func TestUVIsInstalledOnceAndGetsTheSettingsOfPip(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PIP_CONFIG_FILE", config)
-	p := newRepository(t, map[string]string{"m.py": ""}).processor("m")
+	p := codetest.NewRepository(t, map[string]string{"m.py": ""}).Processor("m")
 	_, said, err := prepareWith(t, s, p, "little")
-	for _, want := range []string{"installing " + uvPackage, "index=file:///install extra=file:///a file:///b links=" + filepath.Base(wheels), "--compile-bytecode", "unsafe-best-match", "--no-index"} {
+	for _, want := range []string{"installing " + python.UVPackage, "index=file:///install extra=file:///a file:///b links=" + filepath.Base(wheels), "--compile-bytecode", "unsafe-best-match", "--no-index"} {
 		if err != nil || !strings.Contains(said, want) {
 			t.Errorf("%v; %q is missing from:\n%s", err, want, said)
 		}
 	}
 	// The index in a requirements file takes precedence, as it does for pip.
 	_, said, err = prepareWith(t, s, p, "--index-url file:///own\nlittle")
-	if err != nil || !strings.Contains(said, "index= extra=") || strings.Contains(said, uvPackage) {
+	if err != nil || !strings.Contains(said, "index= extra=") || strings.Contains(said, python.UVPackage) {
 		t.Errorf("the second build: %v\n%s", err, said)
 	}
 }
@@ -110,11 +112,11 @@ func TestPipInstallsWhatUVDoesNot(t *testing.T) {
 			if c.setting != "" {
 				t.Setenv(c.setting, "1")
 			}
-			e, said, err := prepareWith(t, s, newRepository(t, map[string]string{"m.py": "import little"}).processor("m"), "little")
+			e, said, err := prepareWith(t, s, codetest.NewRepository(t, map[string]string{"m.py": "import little"}).Processor("m"), "little")
 			if err != nil || !strings.Contains(said, c.want) || evaluate(t, e, "m.little.version") != "2" {
 				t.Fatalf("%v:\n%s", err, said)
 			}
-			if tool := s.uvTool(t.Context(), func(line string) { t.Errorf("the next build reported: %s", line) }); (tool == "") != (c.script == "") {
+			if tool := s.pythonInstaller().UVTool(t.Context(), func(line string) { t.Errorf("the next build reported: %s", line) }); (tool == "") != (c.script == "") {
 				t.Errorf("the next build has the tool %q", tool)
 			}
 		})
@@ -124,9 +126,9 @@ func TestPipInstallsWhatUVDoesNot(t *testing.T) {
 func TestPipDoesNotReplaceUVForAProjectWithItsOwnIndex(t *testing.T) {
 	s, wheels := sourceWithWheels(t)
 	publishUV(t, wheels, "echo access denied; exit 2")
-	r := newRepository(t, map[string]string{"m.py": "", "pyproject.toml": "[project]\nname = 'm'\n[build-system]\n[[tool.uv.index]]\nurl = 'file:///private'\n"})
-	_, said, err := prepareWith(t, s, r.processor("m"), "")
-	refused(t, err, messages.Invalid, "uv: exit status 2", "access denied")
+	r := codetest.NewRepository(t, map[string]string{"m.py": "", "pyproject.toml": "[project]\nname = 'm'\n[build-system]\n[[tool.uv.index]]\nurl = 'file:///private'\n"})
+	_, said, err := prepareWith(t, s, r.Processor("m"), "")
+	codetest.WantError(t, err, messages.Invalid, "uv: exit status 2", "access denied")
 	if strings.Contains(said, "trying pip") {
 		t.Error(said)
 	}
@@ -134,78 +136,39 @@ func TestPipDoesNotReplaceUVForAProjectWithItsOwnIndex(t *testing.T) {
 
 func TestVersionsComeFromTheLockFile(t *testing.T) {
 	s, _ := sourceWithWheels(t)
-	s.config.PipOnly = true
+	s.python.PipOnly = true
 	lock := func(version string) string {
 		return "[[package]]\nname = 'little'\nversion = '" + version + "'\nsource = { registry = 'file:///index' }\n"
 	}
-	r := newRepository(t, map[string]string{"m.py": "import little", "pyproject.toml": "[project]\ndependencies = ['little']\n", "uv.lock": lock("1")})
-	e, _, err := prepareWith(t, s, r.processor("m"), "")
+	r := codetest.NewRepository(t, map[string]string{"m.py": "import little", "pyproject.toml": "[project]\ndependencies = ['little']\n", "uv.lock": lock("1")})
+	e, _, err := prepareWith(t, s, r.Processor("m"), "")
 	if err != nil || evaluate(t, e, "m.little.version") != "1" {
 		t.Fatalf("the locked version is not installed: %v", err)
 	}
-	r.commit("lock a missing version", map[string]string{"uv.lock": lock("3")})
-	_, _, err = prepareWith(t, s, r.processor("m"), "")
-	refused(t, err, messages.Invalid, "little==3")
+	r.Commit("lock a missing version", map[string]string{"uv.lock": lock("3")})
+	_, _, err = prepareWith(t, s, r.Processor("m"), "")
+	codetest.WantError(t, err, messages.Invalid, "little==3")
 	// This is the environment that a release without support for uv.lock has built.
-	r.commit("lock nothing", map[string]string{"uv.lock": "version = 1\n"})
-	if _, _, err = prepareWith(t, s, r.processor("m"), ""); err != nil {
+	r.Commit("lock nothing", map[string]string{"uv.lock": "version = 1\n"})
+	if _, _, err = prepareWith(t, s, r.Processor("m"), ""); err != nil {
 		t.Fatal(err)
 	}
-	r.commit("lock a missing version again", map[string]string{"uv.lock": lock("3")})
-	if e, _, err = prepareWith(t, s, r.processor("m"), ""); err != nil || !strings.Contains(strings.Join(e.Notes, ""), "without uv.lock") {
+	r.Commit("lock a missing version again", map[string]string{"uv.lock": lock("3")})
+	if e, _, err = prepareWith(t, s, r.Processor("m"), ""); err != nil || !strings.Contains(strings.Join(e.Notes, ""), "without uv.lock") {
 		t.Errorf("%v, with the notes %q", err, e.Notes)
-	}
-}
-
-func TestLockFileOfAWorkspace(t *testing.T) {
-	t.Parallel()
-	r := newRepository(t, map[string]string{"pyproject.toml": "[tool.uv.workspace]\nmembers = ['app']\n", "app/pyproject.toml": "[project]\nname = 'app'\n", "uv.lock": `
-package = [
-  {name = "app", version = "1", source = {editable = "app"}},
-  {name = "elasticcode", version = "9", source = {registry = "i"}},
-  {name = "numpy", version = "1", source = {registry = "i"}, resolution-markers = ["python_version < '3.9'", "os_name == 'nt'"]},
-  {name = "numpy", version = "2", source = {registry = "i"}, resolution-markers = ["python_version >= '3.9'"]},
-  {name = "torch", version = "1", source = {registry = "i"}},
-  {name = "torch", version = "1+cpu", source = {registry = "j"}},
-  {name = "six", version = "3", source = {registry = "i"}},
-]`})
-	want := "numpy==1 ; python_version < '3.9' or os_name == 'nt'\nnumpy==2 ; python_version >= '3.9'\nsix==3"
-	if got, err := readLock(r.dir, "app"); err != nil || got.constraints() != want {
-		t.Errorf("got %q, %v; want %q", got.constraints(), err, want)
-	}
-	if got, err := readLock(r.dir, "other"); err != nil || got.constraints() != "" {
-		t.Errorf("a project outside the workspace has %q, %v", got.constraints(), err)
 	}
 }
 
 func TestStaleLockFileIsIgnoredWithAWarning(t *testing.T) {
 	s, _ := sourceWithWheels(t)
-	s.config.PipOnly = true
-	r := newRepository(t, map[string]string{"m.py": "import little", "pyproject.toml": "[project]\ndependencies = ['little>=2']\n",
+	s.python.PipOnly = true
+	r := codetest.NewRepository(t, map[string]string{"m.py": "import little", "pyproject.toml": "[project]\ndependencies = ['little>=2']\n",
 		"uv.lock": "[[package]]\nname = 'little'\nversion = '1'\nsource = { registry = 'file:///index' }\n"})
-	e, _, err := prepareWith(t, s, r.processor("m"), "")
+	e, _, err := prepareWith(t, s, r.Processor("m"), "")
 	if err != nil || evaluate(t, e, "m.little.version") != "2" {
 		t.Fatalf("the required version is not installed: %v", err)
 	}
 	if want := "it has little 1, but the project requires little>=2"; !strings.Contains(strings.Join(e.Notes, ""), want) {
 		t.Errorf("the notes %q lack %q", e.Notes, want)
-	}
-}
-
-func TestLockFileIsStaleIfADependencyIsUnsatisfied(t *testing.T) {
-	t.Parallel()
-	r := newRepository(t, map[string]string{"uv.lock": "[[package]]\nname = 'a-b'\nversion = '1.10.2'\n"})
-	lock, err := readLock(r.dir, ".")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for dependency, stale := range map[string]bool{
-		"A_b": false, "a.b[x] >=1.9, <2": false, "a-b==1.10.*": false, "a-b~=1.4": false, "a-b==1.10.2.0": false,
-		"a-b; python_version >= '3.9'": false, "a-b @ https://example.org/a==2": false, "./local": false, "elasticcode": false,
-		"other": true, "a-b>=1.11": true, "a-b<1.10": true, "a-b~=1.4.0": true, "a-b!=1.*": true, "a-b==1.10": true,
-	} {
-		if got := lock.unsatisfied([]string{dependency}); (got != "") != stale {
-			t.Errorf("%s: got %q, want stale to be %v", dependency, got, stale)
-		}
 	}
 }

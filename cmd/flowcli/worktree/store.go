@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/elasticcode/flow/internal/code"
+	"github.com/elasticcode/flow/internal/code/gitrepo"
 )
 
 // StoreOf returns the path of the private repository that dev uses for dir.
@@ -19,7 +19,7 @@ func StoreOf(dir string) (string, error) {
 
 // IsStore reports whether repository is one of dev's private repositories.
 func IsStore(repository string) bool {
-	return code.IsDevelopment(repository)
+	return gitrepo.IsDevelopment(repository)
 }
 
 // HasSavesOf reports whether store is dev's private repository for the directory of repository.

@@ -8,13 +8,14 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/elasticcode/flow/internal/code"
+	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/code/gitrepo"
 	"github.com/elasticcode/flow/messages"
 )
 
 // BuildInputs provides what builds read from the model. A worker node gets it from a server.
 type BuildInputs interface {
-	code.Listed
+	gitrepo.Listed
 	SecretID(ctx context.Context, name string) (string, error)
 	ReadRepository(context.Context, *messages.ReadRepositoryRequest) (*messages.ReadRepositoryResponse, error)
 	StoresCode() bool
@@ -22,14 +23,14 @@ type BuildInputs interface {
 }
 
 // buildSecrets returns a function that decrypts a processor's build secrets, which are given as VARIABLE=NAME.
-func buildSecrets(from BuildInputs) func(context.Context, []string) (code.Secrets, error) {
-	return func(ctx context.Context, secrets []string) (code.Secrets, error) {
+func buildSecrets(from BuildInputs) func(context.Context, []string) (build.Secrets, error) {
+	return func(ctx context.Context, secrets []string) (build.Secrets, error) {
 		values, err := VariablesOf(ctx, secrets, from.Secret)
 		if err != nil {
-			return code.Secrets{}, err
+			return build.Secrets{}, err
 		}
 		ids, err := VariablesOf(ctx, secrets, from.SecretID)
-		found := code.Secrets{Values: values, IDs: ids}
+		found := build.Secrets{Values: values, IDs: ids}
 		if m := maskOf(values, urlCredentials(values)); m != nil {
 			found.Mask = m.replace.Replace
 		}

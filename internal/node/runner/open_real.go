@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/elasticcode/flow/internal/code"
+	"github.com/elasticcode/flow/internal/code/gitrepo"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/host"
 	"github.com/elasticcode/flow/internal/worker"
@@ -51,7 +52,7 @@ func Open(c config.Config, p *host.Place, isolation string, trusts func() bool, 
 	}
 	workers := newWorkers(starter(c, launcher))
 	workers.logger, workers.AnnounceShutdown = logger, launcher.AnnounceShutdown
-	opened := Runtime{Source: from, Workers: workers, Close: launcher.Close, SecretFor: code.SecretFor, Pack: repositories.Pack}
+	opened := Runtime{Source: from, Workers: workers, Close: launcher.Close, SecretFor: gitrepo.SecretFor, Pack: repositories.Pack}
 	if c.TestRelay != "" {
 		opened.Source = relayedSource{from, from, c.Watchdog[0]}
 	}

@@ -115,7 +115,7 @@ func (r remoteCluster) openStream(ctx context.Context, stream peer.Stream) (c ne
 	return c, err
 }
 
-// Repositories implements source.Listed.
+// Repositories implements gitrepo.Listed.
 func (r remoteCluster) Repositories(context.Context) ([]*messages.Repository, error) {
 	return r.node.view.Load().GetRepositories(), nil
 }
