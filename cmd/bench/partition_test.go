@@ -12,6 +12,8 @@ import (
 	"github.com/google/uuid"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/cmd/bench/harness"
+	"github.com/elasticcode/flow/cmd/bench/yardstick"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
@@ -22,7 +24,7 @@ import (
 // figure to watch, since the disk decides about the time. The runs with metrics=off use the last
 // feature level without stored metrics.
 func BenchmarkPartition(b *testing.B) {
-	for _, inFlight := range inFlights {
+	for _, inFlight := range harness.InFlights {
 		b.Run(fmt.Sprintf("inflight=%d", inFlight), func(b *testing.B) { benchPartition(b, inFlight, messages.FeatureLevel) })
 		b.Run(fmt.Sprintf("inflight=%d,metrics=off", inFlight), func(b *testing.B) { benchPartition(b, inFlight, messages.LevelMetrics-1) })
 	}
@@ -35,10 +37,10 @@ const (
 )
 
 func benchPartition(b *testing.B, inFlight int, level uint32) {
-	if err := refuseMemory(b.TempDir()); err != nil {
+	if err := yardstick.RefuseMemory(b.TempDir()); err != nil {
 		b.Skip(err)
 	}
-	group, end, err := startGroup(b.Context(), b.TempDir(), &partition.Machine{Group: 1, Supports: level})
+	group, end, err := yardstick.StartGroup(b.Context(), b.TempDir(), &partition.Machine{Group: 1, Supports: level})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -68,10 +70,10 @@ func benchPartition(b *testing.B, inFlight int, level uint32) {
 			for i := next.Add(1); i <= int64(b.N); i = next.Add(1) {
 				id := messages.NewCallID(uuid.Must(uuid.NewV7()).String(), 1, 0) // as clients make them
 				tell(propose(&messages.Enqueue{Id: id.Bytes(), Socket: benchSocket, Content: id.Bytes(), Owner: "ada",
-					Arguments: &messages.Arguments{Positional: [][]byte{[]byte(payload)}}}))
+					Arguments: &messages.Arguments{Positional: [][]byte{[]byte(harness.Payload)}}}))
 				s := <-started
 				tell(propose(&messages.Complete{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt,
-					Outcome: messages.Outcome_OK, Result: []byte(answer), Started: 1, Ended: 1 + i*7919%5000}))
+					Outcome: messages.Outcome_OK, Result: []byte(harness.PythonResult), Started: 1, Ended: 1 + i*7919%5000}))
 			}
 		})
 	}

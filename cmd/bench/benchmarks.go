@@ -1,0 +1,66 @@
+package main
+
+import (
+	"context"
+
+	"github.com/elasticcode/flow/cmd/bench/apps"
+	"github.com/elasticcode/flow/cmd/bench/calls"
+	"github.com/elasticcode/flow/cmd/bench/harness"
+	"github.com/elasticcode/flow/cmd/bench/python"
+	"github.com/elasticcode/flow/cmd/bench/report"
+	"github.com/elasticcode/flow/cmd/bench/storage"
+	"github.com/elasticcode/flow/cmd/bench/topology"
+	"github.com/elasticcode/flow/cmd/bench/yardstick"
+)
+
+// benchmarks lists all benchmarks in the order in which they run. Each gets the run's directory, and
+// does nothing unless the options select it.
+var benchmarks = []func(context.Context, harness.Options, string, *report.Report) error{
+	yardstick.Measure,
+	calls.Networks,
+	apps.OrderLoads,
+	apps.ActorWrites,
+	apps.RememberedIDs,
+	apps.KeyedCalls,
+	apps.Soak,
+	python.Client,
+	python.Callers,
+	python.Options,
+	python.Spellings,
+	python.Memory,
+	python.Editions,
+	python.TypedCalls,
+	calls.Neighbours,
+	calls.WatchedMap,
+	storage.ContinuousBackup,
+	storage.PurgeLoad,
+	calls.NamedSchedules,
+	apps.Burst,
+	apps.PinnedCalls,
+	apps.DurableLoads,
+	apps.ActorCosts,
+	apps.GoFunctions,
+	apps.OtherModule,
+	apps.ExpressionLoads,
+	calls.KafkaSource,
+	apps.Replay,
+	apps.StepLoads,
+	apps.StoredMaps,
+	python.CeleryLoads,
+	python.CeleryCosts,
+	python.ColdEnvironments,
+	storage.BlobLoads,
+	topology.IdleFleet,
+	topology.TunnelLoads,
+	python.ExternalLoads,
+	storage.Waiting,
+	apps.AtRest,
+	storage.Finished,
+	calls.Overload,
+	storage.PowerLoss,
+	calls.MoreSockets,
+	calls.MorePartitions,
+	topology.SixServers,
+	calls.Backlog,
+	apps.AgentChat,
+}

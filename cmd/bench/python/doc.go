@@ -1,0 +1,2 @@
+// Package python has the benchmarks of the Python SDK, of Celery apps, and of building environments.
+package python

@@ -1,0 +1,2 @@
+// Package topology has the benchmarks that vary the number of nodes and the way in which they connect.
+package topology
