@@ -61,7 +61,7 @@ lint: ## run gofmt, vet, golangci-lint, ruff, mypy and tsc
 generate: ## regenerate the Go code of messages/*.proto and the web UI's types
 	cd tools && $(GO) run ./genproto
 	$(GO) run ./ui/types
-	$(GO) test -run '^TestPackagesHaveTheVersion$$' . -set-version
+	$(GO) test -run '^TestPackagesHaveTheVersion$$' ./internal/repotest -set-version
 	$(GO) run ./internal/code/gosdk/pack
 	python3 -B sdk/python/build/reference.py
 	python3 -B sdk/python/tests/conformance/page.py

@@ -19,14 +19,14 @@ const (
 // stages lists the tests. Jobs start in this order, so the long ones come first.
 var stages = []stage{
 	{name: "unit", suite: test, about: "the Go unit tests, and those of the TypeScript client", heavy: true, after: []string{"binaries"},
-		script: `GOGC=400 ` + goTest + ` -p 4 -v $SHORT $(go list ./... | grep -v /elasticcode/flow$)`},
+		script: `GOGC=400 ` + goTest + ` -p 4 -v $SHORT $(go list ./... | grep -v /repotest$)`},
 	{name: "journeys", suite: test, about: "each main feature on real processes, and a kill drill", after: []string{"e2e-build"},
 		each: matching(e2eTests, journeys), script: e2eTest},
 	{name: "python", suite: test, about: "the Python package, alone and against a node", after: []string{"binaries"},
 		each: except(pythonModules, slowPython+"|"+frameworkPython), script: `[ "$SHORT" ] || export FLOW_CRASH_RUNS=200; ` + unittest("python3")},
 	// Go's test cache cannot see the files that these tests read through go list and git.
 	{name: "layout", suite: test, about: "the import rules, and the manual's links and paths", after: []string{"binaries"},
-		script: goTest + ` -v $SHORT -count=1 .`},
+		script: goTest + ` -v $SHORT -count=1 ./internal/repotest`},
 	{name: "tooling", suite: test, about: "the programs in tools/",
 		script: `cd tools; ` + goTest + ` -v ./stages ./released ./mutate`},
 
