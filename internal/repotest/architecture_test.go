@@ -15,130 +15,6 @@ import (
 
 const modulePath = "github.com/elasticcode/flow"
 
-// vocabulary is what everybody may import.
-var vocabulary = []string{"messages", "internal/state/kv", "internal/state/outbox", "internal/state/storedtext", "internal/fault/plant"}
-
-// pure is what the shells may read besides: state machines, which other pure
-// packages do not know.
-var pure = []string{"internal/state/partition", "internal/state/model", "internal/state/access"}
-
-// shells do the work of the world. They meet in node, and nowhere else.
-var shells = []string{"cluster", "raftstore", "actors", "internal/worker", "internal/code", "internal/api", "client", "internal/connectors/sink", "internal/connectors/ingest"}
-
-// concurrency is what goroutines have in common that wait for each other. Pure packages start none.
-var concurrency = []string{"internal/conc/wake", "internal/conc/pool", "internal/conc/batch"}
-
-// rules says what of the house each of its rooms may import besides its own
-// subpackages. A room that is not listed may not be built: give it a rule.
-func rules() map[string][]string {
-	everything := slices.Concat(vocabulary, concurrency, pure, shells, []string{"internal/blob", "internal/archive", "internal/archive/backup", "internal/archive/bucket", "internal/archive/continuous", "internal/archive/restore", "internal/discovery", "internal/calendar", "internal/calendar/planner", "internal/signature", "internal/connectors/builtin", "internal/connectors/broker", "internal/node", "sim", "internal/fault/buggify"})
-	r := map[string][]string{
-		"":         everything, // the tests in the root
-		"messages": nil,
-		// ui is files for browsers, and the types of the API for them.
-		"ui": {"messages"},
-		// sdk/python is the Python package as files: workers have it, and flowcli hands it out.
-		"sdk/python":                nil,
-		"sdk/typescript":            nil,
-		"internal/state/kv":         nil,
-		"internal/conc/wake":        nil,
-		"internal/conc/pool":        nil,
-		"internal/conc/batch":       nil,
-		"internal/state/outbox":     {"messages", "internal/state/kv", "internal/fault/plant"},
-		"internal/state/storedtext": {"messages"},
-		// internal/worker/python is the source reader for Python as a file.
-		"internal/worker/python": nil,
-		// plant is mistakes that tests put into the program.
-		"internal/fault/plant": nil,
-		// buggify is what the simulated world makes happen often; pure packages leave nothing to chance.
-		"internal/fault/buggify": nil,
-		"internal/node":          everything,
-		"sim":                    everything,
-		"cmd/bench":              everything,
-		"examples":               {"messages", "client"},
-		"deploy":                 {},
-		"cmd/node":               {"messages", "internal/node", "ui", "internal/archive/restore", "internal/archive/bucket", "internal/blob"},
-		"cmd/dist":               {"sdk/python"},
-		"cmd/sim":                {"sim", "internal/fault/plant"},
-		// flowcli is a client like any other, so that whatever it can do, all can.
-		"cmd/flowcli": {"messages", "client", "internal/discovery", "internal/archive", "internal/archive/restore", "internal/archive/bucket", "internal/blob", "sdk/python", "sdk/typescript"},
-		// discovery is how nodes and clients of a machine find each other.
-		"internal/discovery": {"messages"},
-		// archive is what a backup is, for the node that writes it and whoever reads it; archive/restore
-		// puts state machines and stores together, as node does, to make a data directory of it.
-		"internal/archive":         slices.Concat(vocabulary, []string{"internal/blob"}),
-		"internal/archive/backup":  slices.Concat(vocabulary, concurrency, pure, []string{"internal/archive", "internal/blob", "raftstore"}),
-		"internal/archive/restore": slices.Concat(vocabulary, pure, []string{"internal/archive", "internal/archive/bucket", "internal/blob", "internal/discovery", "raftstore", "cluster"}),
-		// bucket defines the objects of a backup in S3, and continuous writes them.
-		"internal/archive/bucket":     slices.Concat(vocabulary, []string{"internal/archive", "internal/blob"}),
-		"internal/archive/continuous": slices.Concat(vocabulary, concurrency, []string{"internal/archive", "internal/archive/backup", "internal/archive/bucket", "internal/blob", "raftstore"}), // its tests implement backup.Snapshot
-		// calendar is what cron lines and zones mean: the API checks them, nodes ask when.
-		"internal/calendar": {"messages"},
-		// planner computes the ticks of a partition's named schedules.
-		"internal/calendar/planner": {"messages", "internal/state/kv", "internal/calendar", "internal/state/partition"},
-		// signature verifies the webhooks that the API receives, and signs those that sinks send.
-		"internal/signature": {"messages"},
-		// storedrepo converts stored commits to git objects, for the API, the mirrors and flowcli.
-		"internal/code/storedrepo": {"messages"},
-		// project reads the [tool.elasticcode] table, for nodes and flowcli.
-		"internal/code/project": {"messages"},
-		// yamlpaste explains invalid compose and workflow files, for the API and flowcli.
-		"internal/yamlpaste": {"messages"},
-		// pydef is the only parser of signatures and annotations in Go.
-		"internal/code/pydef": {"messages"},
-		// gosdk has the Go SDK as files, and builds programs with it.
-		"internal/code/gosdk": {"messages"},
-		// testports reserves ports for the nodes and servers that tests start.
-		"internal/testports": nil,
-	}
-	for _, p := range pure {
-		r[p] = vocabulary
-	}
-	for _, s := range shells {
-		r[s] = slices.Concat(vocabulary, concurrency, pure, []string{"internal/fault/buggify", "internal/blob"})
-	}
-	r["internal/blob"] = vocabulary
-	// The meta group stores clock gaps as a partition does.
-	r["internal/state/partition/state/gap"] = slices.Concat(vocabulary, []string{"internal/state/partition"})
-	for _, user := range []string{"internal/state/model", "internal/state/partition", "internal/node"} {
-		r[user] = slices.Concat(r[user], []string{"internal/state/partition/state/gap"})
-	}
-	// flowcli finds and runs code on the user's machine by the same rules as a node.
-	r["cmd/flowcli"] = append(r["cmd/flowcli"], "internal/code", "internal/worker")
-	r["cluster"] = append(r["cluster"], "internal/discovery")
-	r["client"] = append(r["client"], "internal/discovery")
-	r["internal/worker"] = append(r["internal/worker"], "sdk/python", "sdk/typescript")
-	r["internal/code"] = append(r["internal/code"], "sdk/python", "internal/worker/python", "internal/connectors/builtin/catalog")
-	// The tests of expr run workflows in a partition, and those of builtin use the node's end of the
-	// worker protocol and the sinks' test servers.
-	r["internal/connectors/expr"] = []string{"messages", "internal/state/partition"}
-	r["internal/connectors/builtin"] = []string{"messages", "internal/connectors/expr", "internal/connectors/builtin/catalog", "internal/worker", "internal/connectors/sink", "internal/blob"}
-	r["internal/connectors/builtin/catalog"] = []string{"messages"}
-	r["internal/api"] = append(r["internal/api"], "internal/calendar", "internal/signature")
-	for _, user := range []string{"internal/api", "actors", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/connectors/builtin/catalog")
-	}
-	r["internal/connectors/sink"] = append(r["internal/connectors/sink"], "internal/signature")
-	// The tests of the brokers' clients use the sinks' test servers.
-	r["internal/connectors/broker"] = []string{"messages", "internal/connectors/sink"}
-	for _, user := range []string{"internal/connectors/ingest", "internal/connectors/sink", "internal/connectors/builtin"} {
-		r[user] = append(r[user], "internal/connectors/broker")
-	}
-	for _, user := range []string{"internal/api", "internal/code", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/code/storedrepo", "internal/code/project", "internal/code/pydef")
-	}
-	for _, user := range []string{"internal/api", "cmd/flowcli"} {
-		r[user] = append(r[user], "internal/yamlpaste")
-	}
-	for _, user := range []string{"internal/node", "internal/connectors/sink", "sim", "cmd/bench"} {
-		r[user] = slices.Concat(r[user], []string{"internal/testports"})
-	}
-	for _, user := range []string{"internal/code", "internal/worker", "cmd/flowcli", "cmd/bench", "sim"} {
-		r[user] = slices.Concat(r[user], []string{"internal/code/gosdk"})
-	}
-	return r
-}
-
 // pkg is a package as `go list` describes it.
 type pkg struct {
 	ImportPath   string
@@ -149,7 +25,6 @@ type pkg struct {
 	XTestImports []string
 	Deps         []string
 	Export       string
-	Standard     bool
 }
 
 // short is a package's path in the house: "raftstore/boltlog".
@@ -168,7 +43,7 @@ func list(t *testing.T, args ...string) []pkg {
 func listFor(t *testing.T, environment []string, args ...string) []pkg {
 	t.Helper()
 	var stderr bytes.Buffer
-	command := exec.Command("go", append([]string{"list", "-json=ImportPath,Dir,GoFiles,Imports,TestImports,XTestImports,Deps,Export,Standard"}, args...)...)
+	command := exec.Command("go", append([]string{"list", "-json=ImportPath,Dir,GoFiles,Imports,TestImports,XTestImports,Deps,Export"}, args...)...)
 	command.Stderr = &stderr
 	command.Env = append(os.Environ(), environment...)
 	out, err := command.Output()
@@ -200,20 +75,23 @@ func room(r map[string][]string, short string) (string, bool) {
 // TestImportsFollowTheHouse keeps siblings apart, in tests too: a package that
 // needs another's work says so in an interface of its own, which node fills.
 func TestImportsFollowTheHouse(t *testing.T) {
-	r := rules()
 	for _, p := range list(t, "./...") {
-		for _, message := range foreignImports(r, p) {
+		for _, message := range foreignImports(p) {
 			t.Error(message)
 		}
 	}
 }
 
-func foreignImports(r map[string][]string, p pkg) (wrong []string) {
+func foreignImports(p pkg) []string {
+	return slices.Concat(forbidden(rules(false), p, p.Imports), forbidden(rules(true), p, slices.Concat(p.TestImports, p.XTestImports)))
+}
+
+func forbidden(r map[string][]string, p pkg, imports []string) (wrong []string) {
 	home, ok := room(r, p.short())
 	if !ok {
-		return []string{fmt.Sprintf("%s has no rule: say in architecture_test.go what it may import", p.short())}
+		return []string{fmt.Sprintf("%s is in no layer; add it to the table in layers_test.go", p.short())}
 	}
-	for _, imported := range slices.Concat(p.Imports, p.TestImports, p.XTestImports) {
+	for _, imported := range imports {
 		if !strings.HasPrefix(imported, modulePath+"/") {
 			continue
 		}
@@ -255,14 +133,29 @@ func TestLeaderAndAgentDoNotImportEachOther(t *testing.T) {
 	}
 }
 
-// Package main reaches the families through package root.
+// commandFamily returns the folder below cmd/flowcli/commands that contains a package, or "".
+func commandFamily(importPath string) string {
+	_, below, _ := strings.Cut(importPath, "/cmd/flowcli/commands/")
+	family, _, _ := strings.Cut(below, "/")
+	return family
+}
+
+// The package root builds the command tree for main.
 func TestOnlyMainImportsCommandFamilies(t *testing.T) {
+	inRoot := 0
 	for _, p := range list(t, "./cmd/flowcli/...") {
 		for _, imported := range p.Imports {
-			if p.short() != "cmd/flowcli/root" && strings.HasPrefix(imported, modulePath+"/cmd/flowcli/commands/") {
-				t.Errorf("%s imports %s; move the shared code to cli or view", p.short(), imported)
+			switch family := commandFamily(imported); {
+			case family == "" || family == commandFamily(p.ImportPath):
+			case p.short() == "cmd/flowcli/root":
+				inRoot++
+			default:
+				t.Errorf("%s imports the family %s; move the shared code to cli or view", p.short(), family)
 			}
 		}
+	}
+	if inRoot == 0 {
+		t.Error("found no command family")
 	}
 }
 
@@ -338,11 +231,16 @@ func TestBreachesOfTheHouseAreFound(t *testing.T) {
 		{"cluster", "raftstore", false}, {"cluster", "cluster/gossip", true}, {"raftstore/boltlog", "raftstore", true},
 		{"internal/api", "internal/state/model", true}, {"internal/api", "internal/state/model/placement", true}, {"internal/state/model", "internal/state/partition", false}, {"internal/state/partition/state/mailbox", "internal/state/outbox", true}, {"internal/state/partition", "actors", false},
 		{"internal/node", "raftstore/boltlog", true}, {"actors", "internal/node", false}, {"messages", "internal/state/kv", false}, {"cmd/flowcli", "internal/api", false}, {"cmd/other", "messages", false},
+		{"internal/state/model", "internal/conc/wake", false}, {"internal/state/model", "internal/code/project", false}, {"internal/state/other", "messages", false},
+		{"internal/api", "internal/code", false}, {"internal/api", "internal/code/project", true}, {"internal/node", "sim", false}, {"internal/connectors/expr", "internal/state/partition", true},
 	} {
 		p := pkg{ImportPath: modulePath + "/" + test.from, XTestImports: []string{modulePath + "/" + test.to}}
-		if wrong := foreignImports(rules(), p); (len(wrong) == 0) != test.allowed {
+		if wrong := foreignImports(p); (len(wrong) == 0) != test.allowed {
 			t.Errorf("%s imports %s: %v", test.from, test.to, wrong)
 		}
+	}
+	if len(foreignImports(pkg{ImportPath: modulePath + "/internal/connectors/expr", Imports: []string{modulePath + "/internal/state/partition"}})) != 1 {
+		t.Error("source code may import a layer that is only for its tests")
 	}
 	p := pkg{ImportPath: modulePath + "/raftstore", Deps: []string{"fmt", "github.com/cockroachdb/pebble/v2/sstable"}}
 	if len(storesBelow(p)) != 1 {

@@ -23,6 +23,7 @@ var allowed = []string{
 	"errors", "fmt", "hash", "hash/crc32", "hash/fnv", "iter", "maps", "math", "math/big", "math/bits", "regexp", "slices", "sort",
 	"strconv", "strings", "time", "unicode", "unicode/utf16", "unicode/utf8",
 	"github.com/cespare/xxhash/v2", // a fixed hash function without a random seed
+	"github.com/google/btree",      // an ordered map in memory
 	"google.golang.org/protobuf/proto", "google.golang.org/protobuf/reflect/protoreflect", "google.golang.org/protobuf/encoding/protowire",
 }
 
@@ -34,20 +35,14 @@ var allowed = []string{
 // is a map however it is written, and that a name is time.Now whatever the
 // import is called, and costs little more than the build of the packages.
 func TestPurePackagesArePure(t *testing.T) {
-	args := []string{"-export", "-deps"}
-	roots := append([]string{"internal/state/outbox"}, pure...)
-	for _, pattern := range there(roots) {
-		args = append(args, pattern+"/...")
-	}
 	exports := map[string]string{}
 	var checked []pkg
-	for _, p := range list(t, args...) {
+	for _, p := range list(t, "-export", "-deps", "./internal/state/...") {
 		exports[p.ImportPath] = p.Export
-		top, _ := room(rules(), p.short())
 		if p.short() == "internal/state/partition/partitiontest" { // only tests import it
 			continue
 		}
-		if !p.Standard && strings.HasPrefix(p.ImportPath, modulePath+"/") && slices.Contains(roots, top) {
+		if strings.HasPrefix(p.ImportPath, modulePath+"/internal/state/") {
 			checked = append(checked, p)
 		}
 	}
@@ -121,7 +116,7 @@ func (c *purity) checkImport(spec *ast.ImportSpec) {
 	case strings.HasPrefix(name, "sync") || name == "context":
 		c.report(spec, "imports "+name, "a state machine runs in one goroutine and waits for nothing")
 	default:
-		c.report(spec, "imports "+name, "pure packages import little; if this one reads no clock, no randomness and nothing outside, add it to the list in architecture_test.go")
+		c.report(spec, "imports "+name, "pure packages import little; if this one reads no clock, no randomness and nothing outside, add it to the list in purity_test.go")
 	}
 }
 
