@@ -12,11 +12,11 @@ REVISION = $(shell cat VERSION)+$(shell git describe --always --dirty --exclude 
 LDFLAGS  = -s -w -X github.com/elasticcode/flow/messages.Version=$(REVISION)
 
 # With -short, tests skip their larger sizes, extra seeds and long drills.
-SHORT  = -short
+SHORT  = $(if $(filter long,$(MAKECMDGOALS)),,-short)
 STAGES = $(GO) build -C tools -o ../bin/ ./stages && exec bin/stages $(SHORT) -only '$(value ONLY)'
 
 .PHONY: help build install demo test check long test-root stages lint sim generate ui docs bench wheel dist clean
-.PHONY: packages sim-mutations chaos failover fuzz ui-pictures image image-test release-data
+.PHONY: suites packages sim-mutations chaos failover fuzz ui-pictures image image-test release-data
 
 help:
 	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  %-10s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -44,9 +44,13 @@ demo: build ## run calls on three nodes and kill one halfway through
 test: ## run the unit tests, and one journey through each main feature
 check: ## run the rest of CI: drills, browsers, outside servers, linters and the simulator
 long: ## run test and check with every size, seed and drill; use it before a release
-long: SHORT =
-test check long test-root sim:
-	@$(STAGES) $@
+
+# `make test check` is one run, so no CPU is idle while the last jobs of a suite finish.
+SUITES = test check long test-root sim
+$(SUITES): suites
+	@:
+suites:
+	@$(STAGES) $(filter $(SUITES),$(MAKECMDGOALS))
 
 stages: ## list the stages of the tests; `make STAGE [ONLY=REGEXP]` runs one
 	@$(STAGES) list

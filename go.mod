@@ -2,7 +2,10 @@ module github.com/elasticcode/flow
 
 go 1.26.0
 
-ignore ./ui/node_modules
+ignore (
+	./bin
+	node_modules
+)
 
 require (
 	connectrpc.com/connect v1.21.1

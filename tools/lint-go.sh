@@ -7,8 +7,7 @@ first=ceac4a4
 git cat-file -e "$first^{commit}" || { echo 'this needs the full history: run git fetch --unshallow'; exit 1; }
 export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=10000
 export GOGC=400 GOMEMLIMIT=6GiB
-# Cached findings have absolute paths. Those of a deleted clone would break the linter's filters.
-export GOLANGCI_LINT_CACHE=$PWD/bin/lint-cache
+export GOLANGCI_LINT_CACHE=$LINT_CACHE/go
 root=$PWD status=0
 unchecked=$(git diff -M --diff-filter=A --name-only $first -- '*.go' ':!*/testdata/*')
 

@@ -9,6 +9,7 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"flag"
 	"fmt"
@@ -61,12 +62,13 @@ func run(names []string) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(setVariables(), checkPrograms(plan)); err != nil {
+	cache = filepath.Join(cache, "flow-tests")
+	if err := errors.Join(setVariables(cache), checkPrograms(plan)); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	sh := shell{bin: "bin", cache: filepath.Join(cache, "flow-tests"), timeout: 2 * time.Hour}
+	sh := shell{bin: "bin", cache: cache, timeout: 2 * time.Hour}
 	if *short {
 		sh.timeout = 45 * time.Minute // with empty caches, race-build can take 20 minutes beside other jobs
 	}
@@ -80,7 +82,7 @@ func run(names []string) error {
 }
 
 // setVariables sets the environment variables that all scripts share.
-func setVariables() error {
+func setVariables(cache string) error {
 	root, err := os.Getwd()
 	if err != nil {
 		return err
@@ -99,6 +101,8 @@ func setVariables() error {
 		shortFlag = "-test.short"
 	}
 	return errors.Join(os.Setenv("ROOT", root), os.Setenv("PATH", path), os.Setenv("SHORT", shortFlag),
+		// Cached findings have absolute paths, so only clones at the same path can share them.
+		os.Setenv("LINT_CACHE", filepath.Join(cache, fmt.Sprintf("lint-%.6x", sha256.Sum256([]byte(root))))),
 		// Extra certificates double the time that Node.js takes to start. Only the stage npm needs them.
 		os.Setenv("NPM_CERTIFICATES", os.Getenv("NODE_EXTRA_CA_CERTS")), os.Unsetenv("NODE_EXTRA_CA_CERTS"),
 		os.Unsetenv("PYTHONDONTWRITEBYTECODE"), os.Unsetenv("MAKEFLAGS"), os.Unsetenv("MAKELEVEL"))

@@ -18,8 +18,8 @@ const (
 	long     suite = "long" // includes test and check
 )
 
-// A stage is a bash script, which runs in the root of the checkout. It can use $ROOT, and $SHORT,
-// which is "-test.short" or empty.
+// A stage is a bash script, which runs in the root of the checkout. It can use $ROOT, $LINT_CACHE,
+// and $SHORT, which is "-test.short" or empty.
 type stage struct {
 	name, about string
 	suite       suite    // empty for a stage that only prepares others

@@ -98,9 +98,9 @@ var stages = []stage{
 		PATH=$ROOT/bin/env/python/bin:$PATH
 		ruff check -q sdk/python examples/{chat,prices,shop,support}
 		ruff format -q --check sdk/python examples/{chat,prices,shop,support}
-		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/site; mypy --no-site-packages)
+		(cd sdk/python; ruff check -q --config pyproject.toml ../../tools/site; mypy --cache-dir "$LINT_CACHE/sdk" --no-site-packages)
 		for name in chat prices shop support; do
-			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$ROOT/bin/mypy/$1" .)
+			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$LINT_CACHE/$1" .)
 		done`},
 	{name: "lint-ui", suite: check, about: "the types of the web UI, the Node.js runtime and the npm package", after: []string{"npm"},
 		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs; npx tsc -p ../sdk/typescript/tests/types`},
@@ -123,8 +123,9 @@ const (
 	goTest = `go test -vet=off -ldflags='-s -w' -timeout ` + goTimeout
 	// A Go test times out before its job does, so that it prints its goroutines.
 	goTimeout = `$([ "$SHORT" ] && echo 40m || echo 110m)`
-	// Compiling without debug information is faster.
-	raceFlags = `export CGO_ENABLED=1 GOFLAGS+=' -race -gcflags=all=-dwarf=false'; `
+	// Compiling without debug information is faster. SQLite's generated code is huge and starts no
+	// goroutines, so only the Go API around it is instrumented.
+	raceFlags = `export CGO_ENABLED=1 GOFLAGS+=' -race -gcflags=all=-dwarf=false "-gcflags=github.com/ncruces/go-sqlite3-wasm/...=-dwarf=false -race=false"'; `
 	raced     = `./{actors,client,cluster,raftstore,internal/api,internal/worker}/...`
 	needRoot  = `[ $UID = 0 ] || { echo 'run this stage as root'; exit 1; }; `
 
