@@ -55,7 +55,8 @@ func build(output, tags string) error {
 	if err != nil {
 		return err
 	}
-	c := exec.Command("go", "build", "-modfile", modfile, "-tags", tags, "-gcflags", "all=-dwarf=false", "-ldflags", "-s -w", "-o", output, guest)
+	// The cache of machine code is keyed by the guest's bytes, so they must not contain the commit's hash.
+	c := exec.Command("go", "build", "-buildvcs=false", "-modfile", modfile, "-tags", tags, "-gcflags", "all=-dwarf=false", "-ldflags", "-s -w", "-o", output, guest)
 	c.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm", "CGO_ENABLED=0")
 	c.Stdout, c.Stderr = os.Stdout, os.Stderr
 	return c.Run()
