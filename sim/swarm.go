@@ -32,7 +32,7 @@ func (s Swarm) Run(ctx context.Context, g *Guest, each func(Options, *Result) er
 			return Options{}, false
 		}
 		next++
-		return s.Base.varied(s.First + uint64(next-1)), true
+		return s.options(s.First + uint64(next-1)), true
 	}
 	var wait sync.WaitGroup
 	for range max(1, s.Jobs) {
@@ -52,6 +52,20 @@ func (s Swarm) Run(ctx context.Context, g *Guest, each func(Options, *Result) er
 	}
 	wait.Wait()
 	return context.Cause(ctx)
+}
+
+// fullLoadOneIn is how many seeds there are for each one that keeps the full load.
+const fullLoadOneIn = 7
+
+// options returns the options of a seed. Most seeds get a light run, unless the user has chosen the
+// load. A run that already has a script, such as an outage, stays as it is.
+func (s Swarm) options(seed uint64) Options {
+	o := s.Base.varied(seed)
+	loadChosen := s.Base.Flow != nil || s.Base.Callers > 0 || s.Base.Calls > 0
+	if loadChosen || o.Script != nil || stream(seed, "load").IntN(fullLoadOneIn) == 0 {
+		return o
+	}
+	return o.light()
 }
 
 // How a swarm varies: one run in so many has no event at all, one in so many a

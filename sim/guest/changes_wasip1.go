@@ -39,7 +39,7 @@ func (l load) change(ctx context.Context, changer int) {
 		answer, err := do.run(limited, c, name, int64(number))
 		cancel()
 		twin.Note(fmt.Sprintf("did %d %s", number, outcome(answer, err)))
-		time.Sleep(rand.N(changePause))
+		l.think(changePause)
 	}
 }
 

@@ -67,6 +67,15 @@ func runClients() error {
 	return nil
 }
 
+// think waits between two requests of a client, for a random time up to limit. The flow's think time
+// is added, but only until the faults end, so that it does not delay the client's final reads.
+func (l load) think(limit time.Duration) {
+	time.Sleep(rand.N(limit))
+	if extra := time.Duration(l.flow.ThinkTime); extra > 0 {
+		time.Sleep(min(rand.N(extra), time.Until(l.until)))
+	}
+}
+
 // moment reads a time in nanoseconds since 1970.
 func moment(name string) time.Time { return time.Unix(0, number(name)) }
 
@@ -194,7 +203,7 @@ func (l load) call(ctx context.Context, caller int) {
 		if len(ids) == 1 && !way.Cancel {
 			l.look(ctx, c, ids[0])
 		}
-		time.Sleep(rand.N(max(1, time.Duration(l.flow.Pause))))
+		l.think(max(1, time.Duration(l.flow.Pause)))
 		if twin.UsesBlobs() && len(ids) > 0 && rand.IntN(2) == 0 {
 			inspectRun(ctx, c, ids[0])
 		}

@@ -133,7 +133,7 @@ func (l load) scenarios(ctx context.Context, caller int) {
 			}
 		}
 		readers.Wait()
-		time.Sleep(rand.N(scenarioPause))
+		l.think(scenarioPause)
 	}
 }
 

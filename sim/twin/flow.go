@@ -29,6 +29,10 @@ type Flow struct {
 	Pause      Duration    `json:"pause" yaml:"pause"`       // the longest between two calls of a caller
 	Changers   int         `json:"changers" yaml:"changers"` // that change and read the model at the same time
 
+	// ThinkTime is the longest extra pause between two requests of a caller, a changer or a stateful
+	// client. A swarm sets it to lighten the load.
+	ThinkTime Duration `json:"think_time,omitempty" yaml:"-"`
+
 	Erasers int `json:"erasers,omitempty" yaml:"erasers"` // the number of clients that erase their calls
 
 	CPUs int `json:"cpus,omitempty" yaml:"cpus"` // of each node; 0: enough for all slots
