@@ -271,7 +271,7 @@ func (n *Node) openNetwork(c *shutdown.Closers) (err error) {
 	return nil
 }
 
-// createServices creates what needs the router and the stores, and is needed by the API.
+// createServices creates the API's dependencies. The router and the stores must be open.
 func (n *Node) createServices() {
 	n.snapshots.Router, n.snapshots.Blobs = n.router, n.blobs
 	n.codeStore = &codestore.Store{Model: n.model, Router: n.router, Blobs: n.blobs, TestClock: n.config.TestClock}
@@ -341,7 +341,7 @@ func (n *Node) serveWorkers() {
 	n.workerService.Start()
 }
 
-// serverInputs provides what builds read on a server.
+// serverInputs provides the inputs of builds on a server.
 type serverInputs struct {
 	*replica.Model
 	*secrets.Keyring

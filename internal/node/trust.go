@@ -129,7 +129,7 @@ func (n *Node) peerNetwork() peer.Network {
 	return n.identity.Network(n.boundary.Network)
 }
 
-// GossipKey returns --key, or else the key derived from the secret.
+// gossipKey returns --key, or else the key derived from the secret.
 func (n *Node) gossipKey() ([]byte, error) {
 	key, err := n.config.GossipKey()
 	if key == nil && n.identity != nil {

@@ -1,5 +1,5 @@
-// Package assignment reads from the model what a node's agent must run, and converts that to and
-// from the view that a worker node receives.
+// Package assignment reads an agent's assignments from the model. It also converts them to and from
+// a worker node's view.
 package assignment
 
 import (
@@ -19,7 +19,7 @@ import (
 // node also learns from the response that its server is still working.
 const ViewWait = 3 * time.Second
 
-// Read are what the model asks of a node's agent. A paused network has no slots, spare ones
+// Read returns what the model asks of a node's agent. A paused network has no slots, spare ones
 // included; environments stay.
 func Read(view kv.View, applied uint64, node messages.NodeID) agent.Assignments {
 	a := agent.Assignments{Version: applied, Standby: model.Candidates(view, node), Lends: model.Lends(view) && !model.IsPaused(view)}

@@ -236,7 +236,7 @@ func (c Config) validate() error {
 	return nil
 }
 
-// ExposedError refuses an address at which an open network would be reached from elsewhere.
+// ExposedError returns the error for a non-loopback address without authentication.
 func (c Config) ExposedError() error {
 	if len(c.Join) > 0 {
 		return fmt.Errorf("--bind %s: other machines can reach this address, so the node needs an invitation to join; run `flowcli node invite` on a member of the network and pass the invitation to --join. If the network has no authentication and only trusted machines can reach it, use --insecure instead", c.Bind)

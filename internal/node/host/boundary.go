@@ -1,5 +1,5 @@
-// Package host provides what a node uses of its machine, such as the data directory, ports, stores
-// and clock. The simulator's build replaces them.
+// Package host provides a node's data directory, ports, stores and clock. The simulator's build
+// replaces them.
 package host
 
 import (
@@ -23,9 +23,8 @@ import (
 	"github.com/elasticcode/flow/raftstore"
 )
 
-// Boundary is where the world begins: what a simulated world has a twin of.
-// boundary_real.go or boundary_sim.go fills it in, by what the node is built
-// for; only runner.Open also differs between the two worlds.
+// Boundary contains the parts that the simulator replaces. boundary_real.go or boundary_sim.go sets
+// them, depending on the build. Package runner also has a simulated implementation.
 type Boundary struct {
 	Network     peer.Network
 	Listen      func(address string) (net.Listener, error) // for the API

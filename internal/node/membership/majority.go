@@ -1,5 +1,5 @@
-// Package membership tells a server who it is, which other nodes are reachable, and whether a group
-// has a quorum. It combines gossip with the model.
+// Package membership reports a server's identity, the reachable nodes and each group's quorum. It
+// combines gossip with the model.
 package membership
 
 import (

@@ -23,7 +23,7 @@ type Self struct {
 	announce io.Writer
 }
 
-// NewSelf returns the identity of a server that has started as who. Printf writes to announce.
+// NewSelf returns the identity of a running server. Printf writes to announce.
 func NewSelf(who identity.Identity, p *host.Place, announce io.Writer) *Self {
 	s := &Self{Node: who.Node, Boot: who.Boot, place: p, announce: announce}
 	s.Rename(who.Name)

@@ -27,8 +27,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Server are what the node tells of itself to those who watch it. All but the
-// commit times is looked up when somebody asks.
+// Server contains a server's Prometheus metrics. All except the commit times are read at scrape time.
 type Server struct {
 	Parts    ServerParts // must be set before the first scrape
 	Registry *prometheus.Registry

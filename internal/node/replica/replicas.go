@@ -41,7 +41,7 @@ func (r *Replica) Servers() []cluster.Server {
 	return servers
 }
 
-// Set are those that are open on this node.
+// Set contains the replicas that are open on this node.
 type Set struct {
 	mu   sync.RWMutex
 	open map[messages.GroupID]*Replica

@@ -19,7 +19,7 @@ type Runtime struct {
 	Close   func() error
 	// SecretFor returns the name of the secret with which a list reads a repository, or "".
 	SecretFor func(list []*messages.Repository, repository string) string
-	// Pack is source.Source.Pack, or nil if the node reads no repositories.
+	// Pack is code.Source.Pack, or nil if the node reads no repositories.
 	Pack func(ctx context.Context, repository, commit string, fetch bool) ([]byte, error)
 }
 

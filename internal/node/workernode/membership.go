@@ -27,7 +27,7 @@ const (
 	// The pause between attempts to reach a server grows from minRejoinPause to maxRejoinPause.
 	minRejoinPause = 50 * time.Millisecond
 	maxRejoinPause = 3 * time.Second
-	// requestTimeout is the timeout for one server's response. It covers ViewWait and a probe.
+	// requestTimeout is the timeout for one server's response. It covers assignment.ViewWait and a probe.
 	requestTimeout = assignment.ViewWait + 3*time.Second
 )
 

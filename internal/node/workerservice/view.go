@@ -23,7 +23,7 @@ const (
 	viewPauseEach = 250 * time.Microsecond
 )
 
-// View waits until a worker node's view differs from the one that it has, or ViewWait has passed.
+// View waits until a worker node's view differs from the one that it has, or assignment.ViewWait has passed.
 func (s *Service) View(ctx context.Context, from peer.Worker, q *messages.WorkerViewRequest) (*messages.WorkerView, error) {
 	timeout := time.NewTimer(assignment.ViewWait)
 	defer timeout.Stop()
