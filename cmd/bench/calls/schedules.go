@@ -75,7 +75,7 @@ func timeDueCalls(ctx context.Context, w *harness.Network, socket string, count 
 			return 0, err
 		}
 		finished, err := harness.StoredCalls{Socket: socket, State: "finished"}.Count(ctx, w)
-		if err != nil || finished > int64(count) { // makeSocket made one more
+		if err != nil || finished > int64(count) { // MakeSocket made one more
 			return time.Since(due), err
 		}
 	}

@@ -81,7 +81,7 @@ type Interrupted struct{ Cause error }
 func (i Interrupted) Error() string { return "interrupted" }
 func (i Interrupted) Unwrap() error { return i.Cause }
 
-// PrintError tells people why a run failed, on stderr.
+// PrintError prints an error and its hint to stderr.
 func (c *CLI) PrintError(err error) {
 	reason, hint := SplitError(err)
 	if c.tokenFrom != "" && errors.Is(err, messages.Denied) && strings.Contains(reason, "the token") {

@@ -13,7 +13,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// RunNode replaces this process with a node, so that the node receives signals and sets the exit code.
+// runNode replaces this process with a node, so that the node receives signals and sets the exit code.
 func runNode(ctx context.Context, flags []string) error {
 	path, err := NodeProgram(ctx)
 	if err != nil {
@@ -39,7 +39,7 @@ func NodeProgram(ctx context.Context) (string, error) {
 	return "", messages.Errorf(messages.Unavailable, "start a node", "", "flow-node was not found in flowcli's directory or in PATH").WithHint("install it with: make install")
 }
 
-// OpenURL starts a browser, and does not wait for it to exit.
+// openURL starts a browser, and does not wait for it to exit.
 func openURL(url string) error {
 	command := strings.Fields(os.Getenv("BROWSER"))
 	switch {

@@ -12,7 +12,7 @@ import (
 )
 
 // Checkout is a commit's files on disk. They are shared by all that run the
-// Commit and are not written again.
+// commit and are not written again.
 type Checkout struct {
 	Commit string
 	Dir    string

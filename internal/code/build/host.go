@@ -2,7 +2,7 @@ package build
 
 import "github.com/elasticcode/flow/internal/code/diskcache"
 
-// Host is what a node provides to the builds of every language. The node copies it to set a
+// Host is what a node provides to the builds of every language. code.Source copies it to set a
 // processor's Secrets and Deployment. All copies share the caches and the limit on installers.
 type Host struct {
 	*diskcache.Cache // nil if code is only parsed

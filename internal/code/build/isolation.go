@@ -36,12 +36,12 @@ type Isolation struct {
 	ReadOnly []string // read-only directories
 }
 
-// Isolation returns the isolation of a build that can write own and read show, or nil if there is none.
-func (h *Host) Isolation(home string, own, show []string) *Isolation {
+// Isolation returns a build's isolation, or nil if builds are not isolated.
+func (h *Host) Isolation(home string, writable, readOnly []string) *Isolation {
 	if h.Separate == nil {
 		return nil
 	}
-	return &Isolation{by: h.Separate, user: h.Separate.User(), home: home, Writable: own, ReadOnly: show}
+	return &Isolation{by: h.Separate, user: h.Separate.User(), home: home, Writable: writable, ReadOnly: readOnly}
 }
 
 // AsNode reports whether the build runs as the node's user.

@@ -156,7 +156,7 @@ func (w *Waiter) tellLacksSlot(ctx context.Context) {
 	}
 }
 
-// NoteCPUShortage says who has the CPUs that the call's processor waits for, as far as that
+// tellLack says who has the CPUs that the call's processor waits for, as far as that
 // can be learnt now.
 func (w *Waiter) tellLack(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, PollTimeout)

@@ -10,7 +10,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 )
 
-// Connect serves node until the test ends, and returns a CLI that is connected to it.
+// Connect serves node until the test completes, and returns a CLI that is connected to it.
 func Connect(t *testing.T, node http.Handler, stderr io.Writer) *cli.CLI {
 	t.Helper()
 	server := httptest.NewUnstartedServer(node)

@@ -59,7 +59,7 @@ func backupsIn(dir string) ([]backupFile, error) {
 	return found, nil
 }
 
-// NewList returns the command that lists the backups in a directory.
+// newLs returns the command that lists the backups in a directory.
 func newLs(c *cli.CLI) *cobra.Command {
 	return &cobra.Command{
 		Use:   "ls DIR|URL",

@@ -16,7 +16,7 @@ import (
 )
 
 // NewAdd is the verb that makes objects.
-// New returns flowcli spawn, with which `add source --broker` creates a connection.
+// newSpawn returns flowcli spawn, with which `add source --broker` creates a connection.
 func NewAdd(c *cli.CLI, newSpawn func(*cli.CLI) *cobra.Command) *cobra.Command {
 	add := command.Group("add", "Add an object to the network",
 		`Add an object to the network. If the output is piped to another program, the new object is
