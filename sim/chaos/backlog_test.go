@@ -37,6 +37,7 @@ const pageLimit = 100 * time.Millisecond
 // TestBacklog: a stopped processor holds a million calls. Pages of them come
 // fast, the node stays small, and it comes back soon.
 func TestBacklog(t *testing.T) {
+	Long(t)
 	w, _ := started(t, 1)
 	address := w.Nodes[0].Address()
 	cli(t, w, address, "", "add", "queue", "-n", "q")

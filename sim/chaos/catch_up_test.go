@@ -70,6 +70,7 @@ func tableBytes(n *Node) (bytes int64) {
 // TestServersCatchUpUnderLoad uses a small state and a short log. With CATCH_UP_GB=5, it uses that much
 // state and the default log, and the server is down for a minute.
 func TestServersCatchUpUnderLoad(t *testing.T) {
+	Long(t)
 	size, missed, downtime, timeout := int64(24<<20), 3000, time.Duration(0), 5*time.Minute
 	flags := []string{"--partitions", "1", "--snapshot-bytes", "1MiB"}
 	if text := os.Getenv("CATCH_UP_GB"); text != "" {

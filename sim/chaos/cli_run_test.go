@@ -95,6 +95,7 @@ func spawnAgain(t *testing.T, w *Network, repository string) {
 // wholeProcess tells how long `flowcli task run` takes from its start to its
 // end. How long it may take is for the benchmarks to say.
 func wholeProcess(t *testing.T, w *Network) {
+	Long(t)
 	var took []time.Duration
 	for i := range 41 {
 		began := time.Now()
@@ -108,6 +109,7 @@ func wholeProcess(t *testing.T, w *Network) {
 // TestCLIGoesOnToTheNextNode: without an address flowcli finds the nodes of the
 // machine, and goes on when the one that it asked is killed.
 func TestCLIGoesOnToTheNextNode(t *testing.T) {
+	Long(t)
 	w, repository := started(t, 3, "--cpus", "1")
 	(&lab{t: t}).commit(repository, "held.py", WaitsForFile)
 	for _, module := range []string{sample, "held"} {

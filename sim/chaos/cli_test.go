@@ -240,6 +240,7 @@ func show(t testing.TB, w *Network, address, id string) map[string]any {
 
 // TestCallsAreShownAsInTheReference: columns, events, newest first, paged.
 func TestCallsAreShownAsInTheReference(t *testing.T) {
+	Long(t)
 	w, repository := started(t, 1)
 	quickstart(t, w, repository)
 	address := w.Nodes[0].Address()

@@ -13,6 +13,7 @@ import (
 // TestCodeOverride puts a text in the place of a function of the repository,
 // mixes another one in, refuses what is wrong, and goes back.
 func TestCodeOverride(t *testing.T) {
+	Long(t)
 	l := newLab(t, 1)
 	l.processor("p", "-c", "1")
 	socket := l.socket("p", "do_this")

@@ -14,6 +14,7 @@ import (
 // some, and sends all of them again while the leader of one partition is killed:
 // each is sent once, and what was put right ends well.
 func TestDeadLettersLiveAgain(t *testing.T) {
+	Long(t)
 	const each = 20
 	l := newLab(t, 3)
 	var sockets []string

@@ -43,6 +43,7 @@ func (l *lab) setUp(name, begin string) string {
 // TestExplainNamesTheTrueCause: each cause is brought about on one node (of a
 // second one only the death matters), and each call names its own; those of TestListenAndExplain aside.
 func TestExplainNamesTheTrueCause(t *testing.T) {
+	Long(t)
 	l := newLab(t, 2, "--cpus", "4")
 	gone := l.expendable()
 	add := func(name, repository string, flags ...string) {

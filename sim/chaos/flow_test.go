@@ -78,7 +78,7 @@ func (f flowTest) calls(socket string, n int) (found []callRow) {
 	f.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
-	err := Until(ctx, fmt.Sprintf("%d calls of %s have ended", n, socket), func() bool {
+	err := Poll(ctx, fmt.Sprintf("%d calls of %s have ended", n, socket), func() bool {
 		var list struct{ Calls []callRow }
 		if err := json.Unmarshal([]byte(f.cli("-o", "json", "ls", "calls", "-s", socket, "-a", "-r", "100")), &list); err != nil {
 			f.Fatal(err)
@@ -98,7 +98,7 @@ func (f flowTest) gate(socket, want string) {
 	ctx, cancel := context.WithTimeout(context.Background(), soon)
 	defer cancel()
 	var got string
-	err := Until(ctx, "the gate of "+socket+" holds "+want, func() bool {
+	err := Poll(ctx, "the gate of "+socket+" holds "+want, func() bool {
 		var list struct {
 			Gates []struct {
 				Inputs []struct {

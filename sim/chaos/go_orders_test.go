@@ -15,6 +15,7 @@ import (
 
 // The orders of examples/orders are approved, declined, refused or cancelled while workers and nodes die.
 func TestGoOrdersSurviveKillsAndADeployment(t *testing.T) {
+	Long(t)
 	w, _ := StartNetwork(t, 3, "--cpus", "2")
 	repository, err := MakeRepository(t.Context(), "../../examples/orders", filepath.Join(t.TempDir(), "orders"))
 	Succeeds(t, err)
@@ -27,7 +28,7 @@ func TestGoOrdersSurviveKillsAndADeployment(t *testing.T) {
 	deploy(1)
 
 	const products = 7
-	count := Sized(100, 1000)
+	count := 1000
 	ids, waiting, killed := make([]string, count), count/5, 0
 	for i := range count + waiting {
 		if i < count {

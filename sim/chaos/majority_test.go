@@ -13,6 +13,7 @@ import (
 // TestWithoutAMajorityTheNetworkSaysSo leaves one node of three: each verb must
 // say, soon and with another exit code than 0, which nodes are missing.
 func TestWithoutAMajorityTheNetworkSaysSo(t *testing.T) {
+	Long(t)
 	l := newLab(t, 3)
 	l.processor("p")
 	socket := l.socket("p", "do_this")

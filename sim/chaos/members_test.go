@@ -45,9 +45,10 @@ func awaitReady(t *testing.T, w *Network, losses int) {
 
 // TestRollingRestartIsNotNoticed: SIGTERM hands leadership over.
 func TestRollingRestartIsNotNoticed(t *testing.T) {
+	Long(t)
 	w, repository := started(t, 3)
 	quickstart(t, w, repository)
-	ledger, end := driven(t, w, Sized(8, callersInTests))
+	ledger, end := driven(t, w, callersInTests)
 	transfers := 0
 	for _, n := range w.Nodes {
 		var began time.Time

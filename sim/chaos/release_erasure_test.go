@@ -30,7 +30,7 @@ func TestDataOfAReleaseIsErasedFromItsFiles(t *testing.T) {
 			l.cli("erase", call, message, "--actor", "third.Board/weekly", "--reason", "test", "--yes")
 			ctx, cancel := context.WithTimeout(t.Context(), soon)
 			defer cancel()
-			l.must(Until(ctx, "the purge", func() bool {
+			l.must(Poll(ctx, "the purge", func() bool {
 				return strings.HasSuffix(strings.ToLower(decoded(t, []byte(l.cli("-o", "jsonl", "ls", "erasures")))["state"].(string)), "purged")
 			}))
 			if found, err := residue.Scan(node.Data, markers...); err != nil || len(found) != 1 || found[kept] == nil {

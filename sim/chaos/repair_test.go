@@ -74,8 +74,9 @@ func main() { flow.Main(flow.HandleDurable(Order, order), flow.HandleTask(Reserv
 
 // One command for each language rewinds its waiting orders, while their partition loses its leader.
 func TestOrdersAreRewoundThroughAFailover(t *testing.T) {
+	Long(t)
 	w, _ := StartNetwork(t, 3, "--cpus", "2")
-	l, count, shops := NewLab(t, w, ""), Sized(20, 2000), []string{"pyshop", "jsshop", "goshop"}
+	l, count, shops := NewLab(t, w, ""), 2000, []string{"pyshop", "jsshop", "goshop"}
 	l.Until("the feature level to rise", Soon, func() bool { return l.Level() >= messages.LevelRewind })
 	scripts, module := l.NewRepository("README", ""), l.NewRepository("go.mod", "module example.com/shop\n\ngo 1.24\n")
 	l.CLI("sdk", "go", strings.TrimPrefix(module, "file://"))
@@ -154,10 +155,8 @@ func TestOrdersAreRewoundThroughAFailover(t *testing.T) {
 	for _, shop := range shops {
 		l.CLI("proc", "resume", shop)
 	}
-	if !testing.Short() {
-		l.Until("a tenth of the rewinds", 10*Soon, func() bool { return total(&messages.ListCallsRequest{Socket: "pyshop.reserve"}) > count+count/10 })
-		l.KillLeader(1)
-	}
+	l.Until("a tenth of the rewinds", 10*Soon, func() bool { return total(&messages.ListCallsRequest{Socket: "pyshop.reserve"}) > count+count/10 })
+	l.KillLeader(1)
 	l.Must(commands.Wait())
 
 	l.WantText("the output of a repeated command", l.CLI(rewind("pyshop", "--yes")...), "")

@@ -13,6 +13,7 @@ import (
 // a batch while the node that leads its partition is killed: each result comes
 // once, and is the right one.
 func TestResultsOfABatchSurviveTheirLeader(t *testing.T) {
+	Long(t)
 	l := newLab(t, 3, "--cpus", "2")
 	l.processor("many", "--concurrency", "4")
 	socket := l.socket("many", "emit_one")

@@ -34,11 +34,9 @@ class Digest:
 // The test sends 100,000 calls to one actor on three nodes, or 3,000 with -short. Meanwhile it cancels
 // calls, and kills workers and nodes.
 func TestRunningAheadGivesSerialResultsDespiteKills(t *testing.T) {
+	Long(t)
 	const batchSize = 1000
 	rounds, killEvery := 100, 16
-	if testing.Short() {
-		rounds, killEvery = 3, 3
-	}
 	s := &storm{lab: newLab(t, 3, "--cpus", "2"), random: rand.New(rand.NewPCG(9, 0))}
 	s.commit(s.repository, "digest.py", digestCode)
 	s.cli("spawn", "-g", s.repository, "-m", "digest", "-n", "digest", "-w", "3", spread(0))

@@ -158,7 +158,7 @@ func (s *shop) insist(args ...string) {
 	var out Output
 	ctx, cancel := context.WithTimeout(s.t.Context(), 3*soon)
 	defer cancel()
-	if err := Until(ctx, "flowcli "+args[0], func() bool {
+	if err := Poll(ctx, "flowcli "+args[0], func() bool {
 		out = try(s.t, s.w, strings.Join(s.w.Addresses(), ","), "", args...)
 		return out.Code == 0
 	}); err != nil {

@@ -97,6 +97,7 @@ func startedOn(t *testing.T, cpus map[string]int, names ...string) (*Network, st
 // TestSlotsOfADeadNodeMove: they have workers elsewhere within 5 s, without an
 // environment being built first; those of a pinned processor wait and say so.
 func TestSlotsOfADeadNodeMove(t *testing.T) {
+	Long(t)
 	l := newLab(t, 3, "--cpus", "3")
 	cpus := map[string]int{"n1": 3, "n2": 3, "n3": 3}
 	// This one is on one node only, and has an environment that takes a while to build.
@@ -176,6 +177,7 @@ def which(seconds=0, path=None):
 
 // TestProcessorsAreStoppedPausedAndUpdated under calls that run and wait.
 func TestProcessorsAreStoppedPausedAndUpdated(t *testing.T) {
+	Long(t)
 	l := newLab(t, 1, "--cpus", "3")
 	module := func(n int) { l.commit(l.repository, "version.py", fmt.Sprintf(version, n)) }
 	module(1)

@@ -42,6 +42,7 @@ func (l *lab) refused(name, why string) {
 // TestCodeThatDoesNotStartReplacesNothing: a commit that does not import, and a
 // requirement that cannot be had, while calls go on; then repaired ones.
 func TestCodeThatDoesNotStartReplacesNothing(t *testing.T) {
+	Long(t)
 	l := newLab(t, 2, "--cpus", "2")
 	module := func(text string) { l.commit(l.repository, "changing.py", text) }
 	work := func(n int) string { return fmt.Sprintf("def which():\n    return %d\n", n) }

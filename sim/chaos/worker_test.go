@@ -18,6 +18,7 @@ import (
 // TestAttemptsEndAsTheirPolicySays: what becomes of a call whose function
 // raises, hangs, exits or returns what is not JSON, and of what it prints.
 func TestAttemptsEndAsTheirPolicySays(t *testing.T) {
+	Long(t)
 	l := newLab(t, 1, "--cpus", "2")
 	l.processor("p", "--concurrency", "2", "--retries", "2", "--retrydelay", "0.2")
 

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/chaos"
 )
 
 // listenerCode returns the first eight answers to two events.
@@ -35,11 +36,9 @@ async def chat():
 // The test answers 1,000 conversations faster than two workers can run them, and kills workers
 // meanwhile. With -short it has 100.
 func TestAnswersKeepTheirOrderAcrossEvents(t *testing.T) {
+	chaos.Long(t)
 	const kills = 4
 	n, want := 1000, []int{0, 1, 2, 3, 4, 5, 6, 7}
-	if testing.Short() {
-		n = 100
-	}
 	s := chats{lab: newLab(t, 1, "--cpus", "2"), random: rand.New(rand.NewPCG(1, 2))}
 	s.Commit(s.Repository, "talk.py", listenerCode)
 	s.CLI("spawn", "-g", s.Repository, "-m", "talk", "-n", "talk", "-w", "2")

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/chaos"
 )
 
 // talkCode replies to each message with the message and its position. It returns all that it received.
@@ -98,11 +99,9 @@ func (s chats) bounce(node int) {
 // The test sends 1,000 concurrent asks to 100 conversations, and kills each of three nodes meanwhile.
 // With -short it sends 200 asks to 20.
 func TestEachAskGetsOneReplyDespiteKills(t *testing.T) {
+	chaos.Long(t)
 	const each = 10
 	conversations := 100
-	if testing.Short() {
-		conversations = 20
-	}
 	s := newChats(t)
 	ids := s.start(conversations)
 	replies := make([][2]int, conversations*each)

@@ -107,6 +107,7 @@ func (l *lab) wantRetries(want int32) {
 }
 
 func TestCanariesSurviveFailoversUnderLoad(t *testing.T) {
+	chaos.Long(t)
 	l := newLab(t, 3, "--cpus", "2")
 	l.Commit(l.Repository, "shop.py", shopCode(1, "pass", ""))
 	l.CLI("spawn", "-g", l.Repository, "-m", "shop", "-w", "4")

@@ -37,11 +37,9 @@ func TestCeleryGuideWorksAsShown(t *testing.T) {
 }
 
 func TestCeleryChordsCompleteOnceWhenANodeIsKilled(t *testing.T) {
+	chaos.Long(t)
 	t.Parallel()
 	celery, tasks := installedCelery(t), 10_000
-	if testing.Short() {
-		tasks = 200
-	}
 	const chordTasks = 25 // as in load.py
 	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	defer cancel()

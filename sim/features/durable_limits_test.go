@@ -54,6 +54,7 @@ async def endless():
 const stampLine = 6
 
 func TestDurableCallsAndActorsRejectMisuse(t *testing.T) {
+	chaos.Long(t)
 	l := newLab(t, 3)
 	l.Commit(l.Repository, "limits.py", limitsCode)
 	l.CLI("spawn", "-g", l.Repository, "-m", "limits", "-n", "limits", "-w", "1")
@@ -61,7 +62,6 @@ func TestDurableCallsAndActorsRejectMisuse(t *testing.T) {
 	t.Run("bad keys", func(t *testing.T) { badKeys(l.in(t)) })
 	t.Run("oversized state", func(t *testing.T) { oversizedState(l.in(t)) })
 	t.Run("full journal", func(t *testing.T) {
-		chaos.Long(t)
 		fullJournal(l.in(t))
 	})
 }

@@ -120,10 +120,8 @@ func maxOverlap(all []workInterval, name func(workInterval) string) map[string]i
 // The test deploys fifty modules. Each runs on demand, within the CPU and per-module limits, while
 // workers and a node are killed and the work moves to the other node.
 func TestManyModulesOnTwoCPUs(t *testing.T) {
+	chaos.Long(t)
 	modules := 50
-	if testing.Short() {
-		modules = 6
-	}
 	l := newLab(t, 2, "--cpus", "1")
 	book := filepath.Join(l.Network.Dir, "book")
 	l.write("works.py", fmt.Sprintf(works, book, strings.Count(l.Network.Dir, "/")+1))

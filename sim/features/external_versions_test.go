@@ -97,10 +97,11 @@ func (l *lab) shopLoad(name string) (stop func()) {
 }
 
 func TestExternalNodesAreReplacedUnderLoad(t *testing.T) {
+	chaos.Long(t)
 	t.Parallel()
 	l := newFleet(t, 1).lab
 	image := l.imageOf("external/versions", "shop")
-	nodes := make([]*appContainer, chaos.Sized(2, 6))
+	nodes := make([]*appContainer, 6)
 	roll := func(label string) {
 		for i, old := range nodes {
 			if nodes[i] = image.release(label).ready(); old != nil {

@@ -23,6 +23,7 @@ def work(n):
 // The test kills the leader of the socket's partition while calls are running, and then the whole
 // network. The metrics must agree with the call records after each of these.
 func TestMetricsMatchTheCallRecordsAfterKills(t *testing.T) {
+	chaos.Long(t)
 	const socket, calls = "shop.work", 120
 	l := newLab(t, 3)
 	l.CLI("spawn", "-g", l.NewRepository("shop.py", measuredModule), "-m", "shop")

@@ -138,6 +138,7 @@ func TestParallelStepsSurviveAKillAtEveryStep(t *testing.T) {
 }
 
 func TestParallelStepsSurviveKillsOfWorkerNodes(t *testing.T) {
+	chaos.Long(t)
 	f := newFleet(t, 1)
 	nodes := f.join(2)
 	deploySteps(f.lab, "-w", "2").killAtEveryStep(nodes)

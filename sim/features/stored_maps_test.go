@@ -58,8 +58,9 @@ func (l *lab) deployBoard() uint32 {
 }
 
 func TestLargeMapSurvivesFailoverAndRestore(t *testing.T) {
+	chaos.Long(t)
 	const batch = 4000
-	l, entries := newLab(t, 3), chaos.Sized(40_000, 1_000_000)
+	l, entries := newLab(t, 3), 1_000_000
 	partition, total := l.deployBoard(), strconv.Itoa(entries*(entries-1)/2)
 	var calls []string
 	for start := 0; start < entries; start += batch {
@@ -86,7 +87,7 @@ func TestLargeMapSurvivesFailoverAndRestore(t *testing.T) {
 	l.CLI("actor", "delete", "game.Board", "b")
 	deleted, slowest := time.Now(), time.Duration(0)
 	l.Until("the entries to be deleted", 5*soon, func() bool {
-		for range chaos.Sized(5, 50) {
+		for range 50 {
 			began := time.Now()
 			l.WantResult("game.Board.total", `["b"]`, "0")
 			slowest = max(slowest, time.Since(began))
@@ -108,6 +109,7 @@ func (l *lab) backupSize() int64 {
 }
 
 func TestWatchersGetEveryNotificationOnceAcrossAFailover(t *testing.T) {
+	chaos.Long(t)
 	const messagesEach = 60 // before and after the failover; every third one fails
 	l := newLab(t, 3)
 	partition, addresses := l.deployBoard(), l.Network.Addresses()
@@ -121,7 +123,7 @@ func TestWatchersGetEveryNotificationOnceAcrossAFailover(t *testing.T) {
 		rooms = append(rooms, c.Actor("game.Room", "r"))
 	}
 	var watchers errgroup.Group
-	for i := range chaos.Sized(30, 1000) {
+	for i := range 1000 {
 		watch, err := rooms[i%len(rooms)].Watch(ctx, "")
 		l.Must(err)
 		watchers.Go(func() error {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/sim/chaos"
 )
 
 // tenantsCode takes the path of a file, to which each call appends its tenant when it starts.
@@ -28,10 +29,8 @@ def export(tenant):
 // One worker serves a tenant with 10,000 waiting calls. Another tenant's call waits for at most two
 // of them: the one that has the worker, and the one whose turn is next.
 func TestSmallTenantStartsBehindALargeOne(t *testing.T) {
+	chaos.Long(t)
 	backlog := 10_000
-	if testing.Short() {
-		backlog = 1000
-	}
 	l, file := newLab(t, 3), filepath.Join(t.TempDir(), "starts")
 	starts, err := os.OpenFile(file, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o666)
 	if err != nil {

@@ -257,7 +257,7 @@ func TestWorkerNodeJoinsByURLBehindAFirewall(t *testing.T) {
 	if out, err := rules.CombinedOutput(); err != nil {
 		t.Fatalf("nft: %v: %s", err, out)
 	}
-	f.runsEverything(100e6)
+	f.runsEverything(blobBytes())
 	f.survivesRestarts(proxy)
 
 	// A copy of the node's disk has the same host name, address and port, but becomes another node.

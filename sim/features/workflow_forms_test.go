@@ -33,7 +33,8 @@ func TestPythonGoAndYAMLWorkflowsAgree(t *testing.T) {
 		l.fromYAML()
 	})
 	t.Run("three nodes, one of them killed", func(t *testing.T) {
-		rounds := chaos.Sized(3, 8)
+		chaos.Long(t)
+		rounds := 8
 		l := newLab(t, 3)
 		l.CLI("spawn", "-g", l.Repository, "-m", chaos.Sample, "--concurrency", "3")
 		var forms sync.WaitGroup

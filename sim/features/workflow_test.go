@@ -80,6 +80,7 @@ func TestWorkflowResultsMatchGoldenFile(t *testing.T) {
 
 // The test kills the node that leads the most groups while workflows are at every step.
 func TestWorkflowsSurviveNodeFailure(t *testing.T) {
+	chaos.Long(t)
 	const workflows = 60
 	l := newLab(t, 3)
 	l.CLI("spawn", "-g", l.Repository, "-m", chaos.Sample, "--concurrency", "3")
