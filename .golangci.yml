@@ -20,6 +20,9 @@ linters:
       # On other systems, starting a worker or a container always fails.
       - path: internal/worker/(launcher|start_unix)\.go
         text: SA4023
+      # This line is older than ceac4a4, but git does not detect that its file was moved.
+      - path: cmd/flowcli/cli/output\.go
+        text: ineffectual assignment to full
       - path: _test\.go
         linters: [errcheck, bodyclose, misspell]
 issues:
