@@ -70,7 +70,7 @@ func run(names []string) error {
 	defer stop()
 	sh := shell{bin: "bin", cache: cache, timeout: 2 * time.Hour}
 	if *short {
-		sh.timeout = 45 * time.Minute // with empty caches, race-build can take 20 minutes beside other jobs
+		sh.timeout = 45 * time.Minute
 	}
 	began := time.Now()
 	results := (&scheduler{executor: sh, slots: max(*slots, 1), filter: filter, out: os.Stdout}).run(ctx, plan)

@@ -42,7 +42,11 @@ func (shell) list(ctx context.Context, s stage) ([]string, error) {
 }
 
 func (s shell) execute(ctx context.Context, j job) result {
-	ctx, cancel := context.WithTimeoutCause(ctx, s.timeout, fmt.Errorf("timed out after %v", s.timeout))
+	timeout := s.timeout
+	if j.stage.heavy { // it could use all CPUs, but shares them with other jobs
+		timeout += timeout / 2
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("timed out after %v", timeout))
 	defer cancel()
 	r := result{job: j, log: filepath.Join(s.bin, "logs", strings.NewReplacer("/", "-", " ", "/").Replace(j.String())+".log")}
 	if r.err = os.MkdirAll(filepath.Dir(r.log), 0o755); r.err != nil {
