@@ -331,6 +331,56 @@ func (VariableSource) EnumDescriptor() ([]byte, []int) {
 	return file_messages_commands_proto_rawDescGZIP(), []int{4}
 }
 
+// SlotKind says which calls a slot takes, and how many of them it runs concurrently.
+type SlotKind int32
+
+const (
+	SlotKind_SLOT_ORDINARY SlotKind = 0 // it takes any call, and runs one at a time
+	SlotKind_SLOT_WIDE     SlotKind = 1 // it takes calls that may share a process, and runs all concurrently
+	SlotKind_SLOT_ALONE    SlotKind = 2 // it takes calls that may not, and runs one at a time
+)
+
+// Enum value maps for SlotKind.
+var (
+	SlotKind_name = map[int32]string{
+		0: "SLOT_ORDINARY",
+		1: "SLOT_WIDE",
+		2: "SLOT_ALONE",
+	}
+	SlotKind_value = map[string]int32{
+		"SLOT_ORDINARY": 0,
+		"SLOT_WIDE":     1,
+		"SLOT_ALONE":    2,
+	}
+)
+
+func (x SlotKind) Enum() *SlotKind {
+	p := new(SlotKind)
+	*p = x
+	return p
+}
+
+func (x SlotKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (SlotKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_messages_commands_proto_enumTypes[5].Descriptor()
+}
+
+func (SlotKind) Type() protoreflect.EnumType {
+	return &file_messages_commands_proto_enumTypes[5]
+}
+
+func (x SlotKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use SlotKind.Descriptor instead.
+func (SlotKind) EnumDescriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{5}
+}
+
 type Outcome int32
 
 const (
@@ -386,11 +436,11 @@ func (x Outcome) String() string {
 }
 
 func (Outcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_messages_commands_proto_enumTypes[5].Descriptor()
+	return file_messages_commands_proto_enumTypes[6].Descriptor()
 }
 
 func (Outcome) Type() protoreflect.EnumType {
-	return &file_messages_commands_proto_enumTypes[5]
+	return &file_messages_commands_proto_enumTypes[6]
 }
 
 func (x Outcome) Number() protoreflect.EnumNumber {
@@ -399,7 +449,7 @@ func (x Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Outcome.Descriptor instead.
 func (Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{5}
+	return file_messages_commands_proto_rawDescGZIP(), []int{6}
 }
 
 type RequestKind int32
@@ -447,11 +497,11 @@ func (x RequestKind) String() string {
 }
 
 func (RequestKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_messages_commands_proto_enumTypes[6].Descriptor()
+	return file_messages_commands_proto_enumTypes[7].Descriptor()
 }
 
 func (RequestKind) Type() protoreflect.EnumType {
-	return &file_messages_commands_proto_enumTypes[6]
+	return &file_messages_commands_proto_enumTypes[7]
 }
 
 func (x RequestKind) Number() protoreflect.EnumNumber {
@@ -460,7 +510,7 @@ func (x RequestKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use RequestKind.Descriptor instead.
 func (RequestKind) EnumDescriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{6}
+	return file_messages_commands_proto_rawDescGZIP(), []int{7}
 }
 
 type InputKind int32
@@ -496,11 +546,11 @@ func (x InputKind) String() string {
 }
 
 func (InputKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_messages_commands_proto_enumTypes[7].Descriptor()
+	return file_messages_commands_proto_enumTypes[8].Descriptor()
 }
 
 func (InputKind) Type() protoreflect.EnumType {
-	return &file_messages_commands_proto_enumTypes[7]
+	return &file_messages_commands_proto_enumTypes[8]
 }
 
 func (x InputKind) Number() protoreflect.EnumNumber {
@@ -509,7 +559,7 @@ func (x InputKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use InputKind.Descriptor instead.
 func (InputKind) EnumDescriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{7}
+	return file_messages_commands_proto_rawDescGZIP(), []int{8}
 }
 
 type ErrorKind int32
@@ -569,11 +619,11 @@ func (x ErrorKind) String() string {
 }
 
 func (ErrorKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_messages_commands_proto_enumTypes[8].Descriptor()
+	return file_messages_commands_proto_enumTypes[9].Descriptor()
 }
 
 func (ErrorKind) Type() protoreflect.EnumType {
-	return &file_messages_commands_proto_enumTypes[8]
+	return &file_messages_commands_proto_enumTypes[9]
 }
 
 func (x ErrorKind) Number() protoreflect.EnumNumber {
@@ -582,7 +632,7 @@ func (x ErrorKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorKind.Descriptor instead.
 func (ErrorKind) EnumDescriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{8}
+	return file_messages_commands_proto_rawDescGZIP(), []int{9}
 }
 
 // Again says what came of a call's attempt before.
@@ -619,11 +669,11 @@ func (x Again) String() string {
 }
 
 func (Again) Descriptor() protoreflect.EnumDescriptor {
-	return file_messages_commands_proto_enumTypes[9].Descriptor()
+	return file_messages_commands_proto_enumTypes[10].Descriptor()
 }
 
 func (Again) Type() protoreflect.EnumType {
-	return &file_messages_commands_proto_enumTypes[9]
+	return &file_messages_commands_proto_enumTypes[10]
 }
 
 func (x Again) Number() protoreflect.EnumNumber {
@@ -632,7 +682,7 @@ func (x Again) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Again.Descriptor instead.
 func (Again) EnumDescriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{9}
+	return file_messages_commands_proto_rawDescGZIP(), []int{10}
 }
 
 // The arguments of a call. Each is a JSON value that is passed from client to worker without being
@@ -5012,6 +5062,7 @@ type Grant struct {
 	Spare         bool                   `protobuf:"varint,7,opt,name=spare,proto3" json:"spare,omitempty"`                          // it takes a call only when no slot of the processor's own nodes is free
 	LostAfter     int64                  `protobuf:"varint,8,opt,name=lost_after,json=lostAfter,proto3" json:"lost_after,omitempty"` // the processor's, in milliseconds; if set, the slot fences its attempts
 	Beat          bool                   `protobuf:"varint,22,opt,name=beat,proto3" json:"beat,omitempty"`                           // it takes only calls of CeleryBeatFunction; from LevelBeatSlots on
+	Kind          SlotKind               `protobuf:"varint,23,opt,name=kind,proto3,enum=flow.v1.SlotKind" json:"kind,omitempty"`     // from LevelConcurrency on; a slot never changes its kind
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5107,6 +5158,13 @@ func (x *Grant) GetBeat() bool {
 		return x.Beat
 	}
 	return false
+}
+
+func (x *Grant) GetKind() SlotKind {
+	if x != nil {
+		return x.Kind
+	}
+	return SlotKind_SLOT_ORDINARY
 }
 
 // Revoke takes a slot back. Leases it still holds are queued again, uncharged.
@@ -5921,27 +5979,30 @@ func (x *SetDiskHold) GetOn() bool {
 
 // ConfigureProcessor tells a partition what it needs of a processor.
 type ConfigureProcessor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Commit        string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`   // calls are leased to slots of this commit
-	Status        string                 `protobuf:"bytes,4,opt,name=status,proto3" json:"status,omitempty"`   // requested: running, paused, stopped; actual failure: failed
-	Message       string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"` // e.g. building environment; shown by calls that wait
-	Retries       int32                  `protobuf:"varint,6,opt,name=retries,proto3" json:"retries,omitempty"`
-	Retrydelay    int64                  `protobuf:"varint,7,opt,name=retrydelay,proto3" json:"retrydelay,omitempty"` // milliseconds
-	Timelimit     int64                  `protobuf:"varint,8,opt,name=timelimit,proto3" json:"timelimit,omitempty"`   // milliseconds
-	Ratelimit     string                 `protobuf:"bytes,9,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
-	BuiltinEcho   bool                   `protobuf:"varint,10,opt,name=builtin_echo,json=builtinEcho,proto3" json:"builtin_echo,omitempty"`
-	Module        string                 `protobuf:"bytes,11,opt,name=module,proto3" json:"module,omitempty"`
-	NoRetry       []string               `protobuf:"bytes,41,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`            // types of errors that are not tried again
-	Concurrency   int32                  `protobuf:"varint,42,opt,name=concurrency,proto3" json:"concurrency,omitempty"`                  // the most of its slots that hold calls at the same time; 0: all
-	Code          *Code                  `protobuf:"bytes,43,opt,name=code,proto3" json:"code,omitempty"`                                 // what the commit is of; unset below feature level 3
-	Since         uint64                 `protobuf:"varint,44,opt,name=since,proto3" json:"since,omitempty"`                              // index of the model's log that this follows from
-	Strict        bool                   `protobuf:"varint,80,opt,name=strict,proto3" json:"strict,omitempty"`                            // no slot gets a call while more than concurrency slots hold calls
-	Canary        *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`                            // from LevelRollouts on
-	RolledBack    bool                   `protobuf:"varint,211,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"` // a rollback deployed the commit; from LevelCanaryEvidence on
-	Versions      []string               `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`                        // the versions other than the commit that have a ready node, sorted
-	Missing       []string               `protobuf:"bytes,401,rep,name=missing,proto3" json:"missing,omitempty"`                          // the retired functions that the current version lacks, sorted
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Processor   string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	Name        string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Commit      string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`   // calls are leased to slots of this commit
+	Status      string                 `protobuf:"bytes,4,opt,name=status,proto3" json:"status,omitempty"`   // requested: running, paused, stopped; actual failure: failed
+	Message     string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"` // e.g. building environment; shown by calls that wait
+	Retries     int32                  `protobuf:"varint,6,opt,name=retries,proto3" json:"retries,omitempty"`
+	Retrydelay  int64                  `protobuf:"varint,7,opt,name=retrydelay,proto3" json:"retrydelay,omitempty"` // milliseconds
+	Timelimit   int64                  `protobuf:"varint,8,opt,name=timelimit,proto3" json:"timelimit,omitempty"`   // milliseconds
+	Ratelimit   string                 `protobuf:"bytes,9,opt,name=ratelimit,proto3" json:"ratelimit,omitempty"`
+	BuiltinEcho bool                   `protobuf:"varint,10,opt,name=builtin_echo,json=builtinEcho,proto3" json:"builtin_echo,omitempty"`
+	Module      string                 `protobuf:"bytes,11,opt,name=module,proto3" json:"module,omitempty"`
+	NoRetry     []string               `protobuf:"bytes,41,rep,name=no_retry,json=noRetry,proto3" json:"no_retry,omitempty"`            // types of errors that are not tried again
+	Concurrency int32                  `protobuf:"varint,42,opt,name=concurrency,proto3" json:"concurrency,omitempty"`                  // the most of its slots that hold calls at the same time; 0: all
+	Code        *Code                  `protobuf:"bytes,43,opt,name=code,proto3" json:"code,omitempty"`                                 // what the commit is of; unset below feature level 3
+	Since       uint64                 `protobuf:"varint,44,opt,name=since,proto3" json:"since,omitempty"`                              // index of the model's log that this follows from
+	Strict      bool                   `protobuf:"varint,80,opt,name=strict,proto3" json:"strict,omitempty"`                            // no slot gets a call while more than concurrency slots hold calls
+	Canary      *CanaryRoute           `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`                            // from LevelRollouts on
+	RolledBack  bool                   `protobuf:"varint,211,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"` // a rollback deployed the commit; from LevelCanaryEvidence on
+	Versions    []string               `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`                        // the versions other than the commit that have a ready node, sorted
+	Missing     []string               `protobuf:"bytes,401,rep,name=missing,proto3" json:"missing,omitempty"`                          // the retired functions that the current version lacks, sorted
+	// Replaces concurrency while the processor has a wide slot. It limits the running calls, and -1 means
+	// that there is no limit. If it is 0, concurrency applies. From LevelConcurrency on.
+	CallLimit     int32 `protobuf:"varint,500,opt,name=call_limit,json=callLimit,proto3" json:"call_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6114,6 +6175,13 @@ func (x *ConfigureProcessor) GetMissing() []string {
 		return x.Missing
 	}
 	return nil
+}
+
+func (x *ConfigureProcessor) GetCallLimit() int32 {
+	if x != nil {
+		return x.CallLimit
+	}
+	return 0
 }
 
 // CanaryRoute selects the calls that run a processor's new commit before it is promoted.
@@ -6419,6 +6487,7 @@ type ConfigureSocket struct {
 	Expire         int64                  `protobuf:"varint,82,opt,name=expire,proto3" json:"expire,omitempty"`                                       // of a method: as in Socket; the last value applies to the whole class
 	RunAhead       bool                   `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`                  // of a method: as in Socket
 	Paused         bool                   `protobuf:"varint,470,opt,name=paused,proto3" json:"paused,omitempty"`                                      // from LevelSocketPause on
+	Alone          bool                   `protobuf:"varint,500,opt,name=alone,proto3" json:"alone,omitempty"`                                        // its calls never go to a wide slot; from LevelConcurrency on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -6659,6 +6728,13 @@ func (x *ConfigureSocket) GetRunAhead() bool {
 func (x *ConfigureSocket) GetPaused() bool {
 	if x != nil {
 		return x.Paused
+	}
+	return false
+}
+
+func (x *ConfigureSocket) GetAlone() bool {
+	if x != nil {
+		return x.Alone
 	}
 	return false
 }
@@ -17073,7 +17149,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04tags\x18n \x03(\tR\x04tags\x12+\n" +
 	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy:\f\x8a\xb5\x18\b\b\x02\x10\x01\x18\x01 \x01\"B\n" +
 	"\vEnqueueLane\x12%\n" +
-	"\x05items\x18\x01 \x03(\v2\x0f.flow.v1.ParcelR\x05items:\f\x8a\xb5\x18\b\b\x1d\x10\x01\x18\x01 \x01\"\xee\x01\n" +
+	"\x05items\x18\x01 \x03(\v2\x0f.flow.v1.ParcelR\x05items:\f\x8a\xb5\x18\b\b\x1d\x10\x01\x18\x01 \x01\"\x95\x02\n" +
 	"\x05Grant\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x1c\n" +
@@ -17084,7 +17160,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05spare\x18\a \x01(\bR\x05spare\x12\x1d\n" +
 	"\n" +
 	"lost_after\x18\b \x01(\x03R\tlostAfter\x12\x12\n" +
-	"\x04beat\x18\x16 \x01(\bR\x04beat:\f\x8a\xb5\x18\b\b\x03\x10\x01\x18\x00 \x01\"\\\n" +
+	"\x04beat\x18\x16 \x01(\bR\x04beat\x12%\n" +
+	"\x04kind\x18\x17 \x01(\x0e2\x11.flow.v1.SlotKindR\x04kind:\f\x8a\xb5\x18\b\b\x03\x10\x01\x18\x00 \x01\"\\\n" +
 	"\x06Revoke\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x16\n" +
@@ -17146,7 +17223,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x14\n" +
 	"\x05ahead\x18\x03 \x01(\x03R\x05ahead:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"+\n" +
 	"\vSetDiskHold\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xe6\x04\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\x86\x05\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -17171,7 +17248,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vrolled_back\x18\xd3\x01 \x01(\bR\n" +
 	"rolledBack\x12\x1b\n" +
 	"\bversions\x18\x90\x03 \x03(\tR\bversions\x12\x19\n" +
-	"\amissing\x18\x91\x03 \x03(\tR\amissing:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"l\n" +
+	"\amissing\x18\x91\x03 \x03(\tR\amissing\x12\x1e\n" +
+	"\n" +
+	"call_limit\x18\xf4\x03 \x01(\x05R\tcallLimit:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"l\n" +
 	"\vCanaryRoute\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05share\x18\x02 \x01(\rR\x05share\x12!\n" +
@@ -17191,7 +17270,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xa4\b\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xbb\b\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -17229,7 +17308,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04keys\x18Q \x01(\v2\x11.flow.v1.KeyRulesR\x04keys\x12\x16\n" +
 	"\x06expire\x18R \x01(\x03R\x06expire\x12\x1c\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x17\n" +
-	"\x06paused\x18\xd6\x03 \x01(\bR\x06paused:\f\x8a\xb5\x18\b\b\n" +
+	"\x06paused\x18\xd6\x03 \x01(\bR\x06paused\x12\x15\n" +
+	"\x05alone\x18\xf4\x03 \x01(\bR\x05alone:\f\x8a\xb5\x18\b\b\n" +
 	"\x10\x01\x18\x00 \x01B\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
@@ -18112,7 +18192,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x11VARIABLE_INCOMING\x10\x00\x12\x12\n" +
 	"\x0eVARIABLE_INPUT\x10\x01\x12\x13\n" +
 	"\x0fVARIABLE_RESULT\x10\x02\x12\x14\n" +
-	"\x10VARIABLE_STARTED\x10\x03*\x9f\x01\n" +
+	"\x10VARIABLE_STARTED\x10\x03*<\n" +
+	"\bSlotKind\x12\x11\n" +
+	"\rSLOT_ORDINARY\x10\x00\x12\r\n" +
+	"\tSLOT_WIDE\x10\x01\x12\x0e\n" +
+	"\n" +
+	"SLOT_ALONE\x10\x02*\x9f\x01\n" +
 	"\aOutcome\x12\x17\n" +
 	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x06\n" +
 	"\x02OK\x10\x01\x12\r\n" +
@@ -18169,7 +18254,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 	return file_messages_commands_proto_rawDescData
 }
 
-var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
+var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
 var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 186)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
@@ -18177,416 +18262,418 @@ var file_messages_commands_proto_goTypes = []any{
 	(ArrivalState)(0),           // 2: flow.v1.ArrivalState
 	(PartKind)(0),               // 3: flow.v1.PartKind
 	(VariableSource)(0),         // 4: flow.v1.VariableSource
-	(Outcome)(0),                // 5: flow.v1.Outcome
-	(RequestKind)(0),            // 6: flow.v1.RequestKind
-	(InputKind)(0),              // 7: flow.v1.InputKind
-	(ErrorKind)(0),              // 8: flow.v1.ErrorKind
-	(Again)(0),                  // 9: flow.v1.Again
-	(*Arguments)(nil),           // 10: flow.v1.Arguments
-	(*NamedValue)(nil),          // 11: flow.v1.NamedValue
-	(*Failure)(nil),             // 12: flow.v1.Failure
-	(*Event)(nil),               // 13: flow.v1.Event
-	(*Call)(nil),                // 14: flow.v1.Call
-	(*Step)(nil),                // 15: flow.v1.Step
-	(*Closure)(nil),             // 16: flow.v1.Closure
-	(*InheritedCode)(nil),       // 17: flow.v1.InheritedCode
-	(*Loop)(nil),                // 18: flow.v1.Loop
-	(*StepPolicy)(nil),          // 19: flow.v1.StepPolicy
-	(*Awaited)(nil),             // 20: flow.v1.Awaited
-	(*Arrival)(nil),             // 21: flow.v1.Arrival
-	(*Enqueue)(nil),             // 22: flow.v1.Enqueue
-	(*Arrive)(nil),              // 23: flow.v1.Arrive
-	(*ConfigureQueue)(nil),      // 24: flow.v1.ConfigureQueue
-	(*Binding)(nil),             // 25: flow.v1.Binding
-	(*Bind)(nil),                // 26: flow.v1.Bind
-	(*RemoveQueue)(nil),         // 27: flow.v1.RemoveQueue
-	(*Publish)(nil),             // 28: flow.v1.Publish
-	(*FanOut)(nil),              // 29: flow.v1.FanOut
-	(*Copy)(nil),                // 30: flow.v1.Copy
-	(*RedriveDead)(nil),         // 31: flow.v1.RedriveDead
-	(*DropDead)(nil),            // 32: flow.v1.DropDead
-	(*EditDead)(nil),            // 33: flow.v1.EditDead
-	(*Part)(nil),                // 34: flow.v1.Part
-	(*Evaluation)(nil),          // 35: flow.v1.Evaluation
-	(*Variable)(nil),            // 36: flow.v1.Variable
-	(*StartWorkflow)(nil),       // 37: flow.v1.StartWorkflow
-	(*Rerun)(nil),               // 38: flow.v1.Rerun
-	(*Place)(nil),               // 39: flow.v1.Place
-	(*Steer)(nil),               // 40: flow.v1.Steer
-	(*Answer)(nil),              // 41: flow.v1.Answer
-	(*Ask)(nil),                 // 42: flow.v1.Ask
-	(*AnswerSocket)(nil),        // 43: flow.v1.AnswerSocket
-	(*Undelivered)(nil),         // 44: flow.v1.Undelivered
-	(*BeginStep)(nil),           // 45: flow.v1.BeginStep
-	(*EndedStep)(nil),           // 46: flow.v1.EndedStep
-	(*Throttle)(nil),            // 47: flow.v1.Throttle
-	(*PutChunk)(nil),            // 48: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),        // 49: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),         // 50: flow.v1.EnqueueLane
-	(*Grant)(nil),               // 51: flow.v1.Grant
-	(*Revoke)(nil),              // 52: flow.v1.Revoke
-	(*EndSession)(nil),          // 53: flow.v1.EndSession
-	(*ExpireSlots)(nil),         // 54: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),         // 55: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),          // 56: flow.v1.ForgetNode
-	(*Complete)(nil),            // 57: flow.v1.Complete
-	(*CompleteBatch)(nil),       // 58: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 59: flow.v1.Cancel
-	(*BlockParent)(nil),         // 60: flow.v1.BlockParent
-	(*Tick)(nil),                // 61: flow.v1.Tick
-	(*ClockGap)(nil),            // 62: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 63: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 64: flow.v1.ConfigureProcessor
-	(*CanaryRoute)(nil),         // 65: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 66: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 67: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 68: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 69: flow.v1.ConfigureSocket
-	(*Schedule)(nil),            // 70: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 71: flow.v1.ScheduleState
-	(*Leap)(nil),                // 72: flow.v1.Leap
-	(*FireSchedule)(nil),        // 73: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 74: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 75: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 76: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 77: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 78: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 79: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 80: flow.v1.Backfill
-	(*Ticked)(nil),              // 81: flow.v1.Ticked
-	(*Retention)(nil),           // 82: flow.v1.Retention
-	(*PlugTo)(nil),              // 83: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 84: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 85: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 86: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 87: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 88: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 89: flow.v1.Ingest
-	(*IngestItem)(nil),          // 90: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 91: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 92: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 93: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 94: flow.v1.Deliver
-	(*Parcel)(nil),              // 95: flow.v1.Parcel
-	(*Delivered)(nil),           // 96: flow.v1.Delivered
-	(*KeyRules)(nil),            // 97: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 98: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 99: flow.v1.SetState
-	(*RemoveClass)(nil),         // 100: flow.v1.RemoveClass
-	(*Changes)(nil),             // 101: flow.v1.Changes
-	(*AskReply)(nil),            // 102: flow.v1.AskReply
-	(*JournalRef)(nil),          // 103: flow.v1.JournalRef
-	(*Reminder)(nil),            // 104: flow.v1.Reminder
-	(*Request)(nil),             // 105: flow.v1.Request
-	(*SendCall)(nil),            // 106: flow.v1.SendCall
-	(*AppendItems)(nil),         // 107: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 108: flow.v1.TurnInput
-	(*Turn)(nil),                // 109: flow.v1.Turn
-	(*TurnStart)(nil),           // 110: flow.v1.TurnStart
-	(*StepStart)(nil),           // 111: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 112: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 113: flow.v1.Orphan
-	(*RerunCall)(nil),           // 114: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 115: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 116: flow.v1.RewindPlan
-	(*RetryNow)(nil),            // 117: flow.v1.RetryNow
-	(*EraseCalls)(nil),          // 118: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 119: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 120: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 121: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 122: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 123: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 124: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 125: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 126: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 127: flow.v1.Found
-	(*NodeInfo)(nil),            // 128: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 129: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 130: flow.v1.NodeDown
-	(*NodeRemove)(nil),          // 131: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 132: flow.v1.Rebalance
-	(*Create)(nil),              // 133: flow.v1.Create
-	(*By)(nil),                  // 134: flow.v1.By
-	(*Function)(nil),            // 135: flow.v1.Function
-	(*Parameter)(nil),           // 136: flow.v1.Parameter
-	(*Update)(nil),              // 137: flow.v1.Update
-	(*Delete)(nil),              // 138: flow.v1.Delete
-	(*StoreCommit)(nil),         // 139: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 140: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 141: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 142: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 143: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 144: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 145: flow.v1.Rollback
-	(*DecideCanary)(nil),        // 146: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 147: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 148: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 149: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 150: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 151: flow.v1.SocketPlace
-	(*Point)(nil),               // 152: flow.v1.Point
-	(*ModelChange)(nil),         // 153: flow.v1.ModelChange
-	(*Report)(nil),              // 154: flow.v1.Report
-	(*DeploymentReport)(nil),    // 155: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 156: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 157: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 158: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 159: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 160: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 161: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 162: flow.v1.ErrorInfo
-	(*Location)(nil),            // 163: flow.v1.Location
-	(*Reply)(nil),               // 164: flow.v1.Reply
-	(*Replies)(nil),             // 165: flow.v1.Replies
-	(*ChunkPut)(nil),            // 166: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 167: flow.v1.Enqueued
-	(*Changed)(nil),             // 168: flow.v1.Changed
-	(*Deliveries)(nil),          // 169: flow.v1.Deliveries
-	(*Completed)(nil),           // 170: flow.v1.Completed
-	(*CallReply)(nil),           // 171: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 172: flow.v1.DeadLetter
-	(*Start)(nil),               // 173: flow.v1.Start
-	(*Abort)(nil),               // 174: flow.v1.Abort
-	(*MapWrites)(nil),           // 175: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 176: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 177: flow.v1.MapInfo
-	(*MapRange)(nil),            // 178: flow.v1.MapRange
-	(*MapPage)(nil),             // 179: flow.v1.MapPage
-	(*Notified)(nil),            // 180: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 181: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 182: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 183: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 184: flow.v1.Ended
-	(*Manifest)(nil),            // 185: flow.v1.Manifest
-	(*AppSocket)(nil),           // 186: flow.v1.AppSocket
-	(*Progress)(nil),            // 187: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 188: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 189: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 190: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 191: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 192: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 193: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 194: flow.v1.LeaseBlobs
-	nil,                         // 195: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 196: flow.v1.FunctionKind
-	(*Code)(nil),                // 197: flow.v1.Code
-	(*ExternalCode)(nil),        // 198: flow.v1.ExternalCode
-	(*Object)(nil),              // 199: flow.v1.Object
-	(*Setting)(nil),             // 200: flow.v1.Setting
-	(*Webhook)(nil),             // 201: flow.v1.Webhook
-	(ArgumentKind)(0),           // 202: flow.v1.ArgumentKind
-	(Kind)(0),                   // 203: flow.v1.Kind
-	(*StoredCommit)(nil),        // 204: flow.v1.StoredCommit
-	(*Socket)(nil),              // 205: flow.v1.Socket
-	(*BuildProblem)(nil),        // 206: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 207: flow.v1.BackupStatus
+	(SlotKind)(0),               // 5: flow.v1.SlotKind
+	(Outcome)(0),                // 6: flow.v1.Outcome
+	(RequestKind)(0),            // 7: flow.v1.RequestKind
+	(InputKind)(0),              // 8: flow.v1.InputKind
+	(ErrorKind)(0),              // 9: flow.v1.ErrorKind
+	(Again)(0),                  // 10: flow.v1.Again
+	(*Arguments)(nil),           // 11: flow.v1.Arguments
+	(*NamedValue)(nil),          // 12: flow.v1.NamedValue
+	(*Failure)(nil),             // 13: flow.v1.Failure
+	(*Event)(nil),               // 14: flow.v1.Event
+	(*Call)(nil),                // 15: flow.v1.Call
+	(*Step)(nil),                // 16: flow.v1.Step
+	(*Closure)(nil),             // 17: flow.v1.Closure
+	(*InheritedCode)(nil),       // 18: flow.v1.InheritedCode
+	(*Loop)(nil),                // 19: flow.v1.Loop
+	(*StepPolicy)(nil),          // 20: flow.v1.StepPolicy
+	(*Awaited)(nil),             // 21: flow.v1.Awaited
+	(*Arrival)(nil),             // 22: flow.v1.Arrival
+	(*Enqueue)(nil),             // 23: flow.v1.Enqueue
+	(*Arrive)(nil),              // 24: flow.v1.Arrive
+	(*ConfigureQueue)(nil),      // 25: flow.v1.ConfigureQueue
+	(*Binding)(nil),             // 26: flow.v1.Binding
+	(*Bind)(nil),                // 27: flow.v1.Bind
+	(*RemoveQueue)(nil),         // 28: flow.v1.RemoveQueue
+	(*Publish)(nil),             // 29: flow.v1.Publish
+	(*FanOut)(nil),              // 30: flow.v1.FanOut
+	(*Copy)(nil),                // 31: flow.v1.Copy
+	(*RedriveDead)(nil),         // 32: flow.v1.RedriveDead
+	(*DropDead)(nil),            // 33: flow.v1.DropDead
+	(*EditDead)(nil),            // 34: flow.v1.EditDead
+	(*Part)(nil),                // 35: flow.v1.Part
+	(*Evaluation)(nil),          // 36: flow.v1.Evaluation
+	(*Variable)(nil),            // 37: flow.v1.Variable
+	(*StartWorkflow)(nil),       // 38: flow.v1.StartWorkflow
+	(*Rerun)(nil),               // 39: flow.v1.Rerun
+	(*Place)(nil),               // 40: flow.v1.Place
+	(*Steer)(nil),               // 41: flow.v1.Steer
+	(*Answer)(nil),              // 42: flow.v1.Answer
+	(*Ask)(nil),                 // 43: flow.v1.Ask
+	(*AnswerSocket)(nil),        // 44: flow.v1.AnswerSocket
+	(*Undelivered)(nil),         // 45: flow.v1.Undelivered
+	(*BeginStep)(nil),           // 46: flow.v1.BeginStep
+	(*EndedStep)(nil),           // 47: flow.v1.EndedStep
+	(*Throttle)(nil),            // 48: flow.v1.Throttle
+	(*PutChunk)(nil),            // 49: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),        // 50: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),         // 51: flow.v1.EnqueueLane
+	(*Grant)(nil),               // 52: flow.v1.Grant
+	(*Revoke)(nil),              // 53: flow.v1.Revoke
+	(*EndSession)(nil),          // 54: flow.v1.EndSession
+	(*ExpireSlots)(nil),         // 55: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),         // 56: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),          // 57: flow.v1.ForgetNode
+	(*Complete)(nil),            // 58: flow.v1.Complete
+	(*CompleteBatch)(nil),       // 59: flow.v1.CompleteBatch
+	(*Cancel)(nil),              // 60: flow.v1.Cancel
+	(*BlockParent)(nil),         // 61: flow.v1.BlockParent
+	(*Tick)(nil),                // 62: flow.v1.Tick
+	(*ClockGap)(nil),            // 63: flow.v1.ClockGap
+	(*SetDiskHold)(nil),         // 64: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),  // 65: flow.v1.ConfigureProcessor
+	(*CanaryRoute)(nil),         // 66: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 67: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 68: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 69: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 70: flow.v1.ConfigureSocket
+	(*Schedule)(nil),            // 71: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 72: flow.v1.ScheduleState
+	(*Leap)(nil),                // 73: flow.v1.Leap
+	(*FireSchedule)(nil),        // 74: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 75: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 76: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 77: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 78: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 79: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 80: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 81: flow.v1.Backfill
+	(*Ticked)(nil),              // 82: flow.v1.Ticked
+	(*Retention)(nil),           // 83: flow.v1.Retention
+	(*PlugTo)(nil),              // 84: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 85: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 86: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 87: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 88: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 89: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 90: flow.v1.Ingest
+	(*IngestItem)(nil),          // 91: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 92: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 93: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 94: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 95: flow.v1.Deliver
+	(*Parcel)(nil),              // 96: flow.v1.Parcel
+	(*Delivered)(nil),           // 97: flow.v1.Delivered
+	(*KeyRules)(nil),            // 98: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 99: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 100: flow.v1.SetState
+	(*RemoveClass)(nil),         // 101: flow.v1.RemoveClass
+	(*Changes)(nil),             // 102: flow.v1.Changes
+	(*AskReply)(nil),            // 103: flow.v1.AskReply
+	(*JournalRef)(nil),          // 104: flow.v1.JournalRef
+	(*Reminder)(nil),            // 105: flow.v1.Reminder
+	(*Request)(nil),             // 106: flow.v1.Request
+	(*SendCall)(nil),            // 107: flow.v1.SendCall
+	(*AppendItems)(nil),         // 108: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 109: flow.v1.TurnInput
+	(*Turn)(nil),                // 110: flow.v1.Turn
+	(*TurnStart)(nil),           // 111: flow.v1.TurnStart
+	(*StepStart)(nil),           // 112: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 113: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 114: flow.v1.Orphan
+	(*RerunCall)(nil),           // 115: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 116: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 117: flow.v1.RewindPlan
+	(*RetryNow)(nil),            // 118: flow.v1.RetryNow
+	(*EraseCalls)(nil),          // 119: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 120: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 121: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 122: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 123: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 124: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 125: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 126: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 127: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 128: flow.v1.Found
+	(*NodeInfo)(nil),            // 129: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 130: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 131: flow.v1.NodeDown
+	(*NodeRemove)(nil),          // 132: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 133: flow.v1.Rebalance
+	(*Create)(nil),              // 134: flow.v1.Create
+	(*By)(nil),                  // 135: flow.v1.By
+	(*Function)(nil),            // 136: flow.v1.Function
+	(*Parameter)(nil),           // 137: flow.v1.Parameter
+	(*Update)(nil),              // 138: flow.v1.Update
+	(*Delete)(nil),              // 139: flow.v1.Delete
+	(*StoreCommit)(nil),         // 140: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 141: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 142: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 143: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 144: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 145: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 146: flow.v1.Rollback
+	(*DecideCanary)(nil),        // 147: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 148: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 149: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 150: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 151: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 152: flow.v1.SocketPlace
+	(*Point)(nil),               // 153: flow.v1.Point
+	(*ModelChange)(nil),         // 154: flow.v1.ModelChange
+	(*Report)(nil),              // 155: flow.v1.Report
+	(*DeploymentReport)(nil),    // 156: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 157: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 158: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 159: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 160: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 161: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 162: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 163: flow.v1.ErrorInfo
+	(*Location)(nil),            // 164: flow.v1.Location
+	(*Reply)(nil),               // 165: flow.v1.Reply
+	(*Replies)(nil),             // 166: flow.v1.Replies
+	(*ChunkPut)(nil),            // 167: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 168: flow.v1.Enqueued
+	(*Changed)(nil),             // 169: flow.v1.Changed
+	(*Deliveries)(nil),          // 170: flow.v1.Deliveries
+	(*Completed)(nil),           // 171: flow.v1.Completed
+	(*CallReply)(nil),           // 172: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 173: flow.v1.DeadLetter
+	(*Start)(nil),               // 174: flow.v1.Start
+	(*Abort)(nil),               // 175: flow.v1.Abort
+	(*MapWrites)(nil),           // 176: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 177: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 178: flow.v1.MapInfo
+	(*MapRange)(nil),            // 179: flow.v1.MapRange
+	(*MapPage)(nil),             // 180: flow.v1.MapPage
+	(*Notified)(nil),            // 181: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 182: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 183: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 184: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 185: flow.v1.Ended
+	(*Manifest)(nil),            // 186: flow.v1.Manifest
+	(*AppSocket)(nil),           // 187: flow.v1.AppSocket
+	(*Progress)(nil),            // 188: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 189: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 190: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 191: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 192: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 193: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 194: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 195: flow.v1.LeaseBlobs
+	nil,                         // 196: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 197: flow.v1.FunctionKind
+	(*Code)(nil),                // 198: flow.v1.Code
+	(*ExternalCode)(nil),        // 199: flow.v1.ExternalCode
+	(*Object)(nil),              // 200: flow.v1.Object
+	(*Setting)(nil),             // 201: flow.v1.Setting
+	(*Webhook)(nil),             // 202: flow.v1.Webhook
+	(ArgumentKind)(0),           // 203: flow.v1.ArgumentKind
+	(Kind)(0),                   // 204: flow.v1.Kind
+	(*StoredCommit)(nil),        // 205: flow.v1.StoredCommit
+	(*Socket)(nil),              // 206: flow.v1.Socket
+	(*BuildProblem)(nil),        // 207: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 208: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
-	11,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
-	12,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
-	12,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
+	12,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
+	13,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
+	13,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	0,   // 3: flow.v1.Call.state:type_name -> flow.v1.CallState
-	13,  // 4: flow.v1.Call.events:type_name -> flow.v1.Event
-	12,  // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
-	10,  // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
-	15,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
-	20,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	38,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	14,  // 4: flow.v1.Call.events:type_name -> flow.v1.Event
+	13,  // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
+	11,  // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
+	16,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
+	21,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	39,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	196, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	187, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
-	19,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
-	19,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	18,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	17,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
-	16,  // 17: flow.v1.Step.closure:type_name -> flow.v1.Closure
+	197, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	188, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	20,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
+	20,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	19,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	18,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
+	17,  // 17: flow.v1.Step.closure:type_name -> flow.v1.Closure
 	2,   // 18: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	10,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	10,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	19,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	82,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	25,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	10,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	28,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	30,  // 26: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	10,  // 27: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	11,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	11,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	20,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
+	83,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	26,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	11,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	29,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	31,  // 26: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	11,  // 27: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
 	3,   // 28: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	10,  // 29: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	19,  // 30: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	35,  // 31: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	36,  // 32: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	11,  // 29: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	20,  // 30: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	36,  // 31: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	37,  // 32: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
 	4,   // 33: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	22,  // 34: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	34,  // 35: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	38,  // 36: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	39,  // 37: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	41,  // 38: flow.v1.Ask.answer:type_name -> flow.v1.Answer
-	22,  // 39: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
-	15,  // 40: flow.v1.Ask.step:type_name -> flow.v1.Step
-	41,  // 41: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
-	22,  // 42: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	15,  // 43: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	15,  // 44: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	23,  // 34: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	35,  // 35: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	39,  // 36: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	40,  // 37: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	42,  // 38: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	23,  // 39: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	16,  // 40: flow.v1.Ask.step:type_name -> flow.v1.Step
+	42,  // 41: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	23,  // 42: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	16,  // 43: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	16,  // 44: flow.v1.EndedStep.step:type_name -> flow.v1.Step
 	0,   // 45: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	12,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	37,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	10,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	19,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	95,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	55,  // 51: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	5,   // 52: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	12,  // 53: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	11,  // 54: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	101, // 55: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	187, // 56: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	57,  // 57: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	197, // 58: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	65,  // 59: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	197, // 60: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	83,  // 61: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	84,  // 62: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	136, // 63: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	82,  // 64: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	70,  // 65: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	196, // 66: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	97,  // 67: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	70,  // 68: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	72,  // 69: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	10,  // 70: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	75,  // 71: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	10,  // 72: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	74,  // 73: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	78,  // 74: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	75,  // 75: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	74,  // 76: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	162, // 77: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	87,  // 78: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	90,  // 79: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	22,  // 80: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	49,  // 81: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	28,  // 82: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	90,  // 83: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	95,  // 84: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	105, // 85: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	104, // 86: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	175, // 87: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	20,  // 88: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	10,  // 89: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	103, // 90: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	103, // 91: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	103, // 92: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	102, // 93: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	12,  // 94: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	6,   // 95: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	10,  // 96: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	19,  // 97: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	12,  // 98: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	22,  // 99: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	15,  // 100: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	7,   // 101: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 102: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	12,  // 103: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	108, // 104: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	105, // 105: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	109, // 106: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	109, // 107: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	111, // 108: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	196, // 109: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	112, // 110: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	22,  // 111: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	122, // 112: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	134, // 113: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	128, // 114: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	195, // 115: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	198, // 116: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	128, // 117: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	199, // 118: flow.v1.Create.object:type_name -> flow.v1.Object
-	135, // 119: flow.v1.Create.functions:type_name -> flow.v1.Function
-	186, // 120: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	134, // 121: flow.v1.Create.by:type_name -> flow.v1.By
-	136, // 122: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	196, // 123: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	200, // 124: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	201, // 125: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	202, // 126: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	203, // 127: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	199, // 128: flow.v1.Update.object:type_name -> flow.v1.Object
-	135, // 129: flow.v1.Update.functions:type_name -> flow.v1.Function
-	186, // 130: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	134, // 131: flow.v1.Update.by:type_name -> flow.v1.By
-	144, // 132: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	203, // 133: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	134, // 134: flow.v1.Delete.by:type_name -> flow.v1.By
-	204, // 135: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	134, // 136: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	134, // 137: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	134, // 138: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	203, // 139: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	134, // 140: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	162, // 141: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	205, // 142: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	205, // 143: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	144, // 144: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	134, // 145: flow.v1.Rollback.by:type_name -> flow.v1.By
-	148, // 146: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	153, // 147: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	134, // 148: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	151, // 149: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	152, // 150: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	133, // 151: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	137, // 152: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	138, // 153: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	155, // 154: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	199, // 155: flow.v1.Report.workers:type_name -> flow.v1.Object
-	185, // 156: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	206, // 157: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	185, // 158: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	160, // 159: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	207, // 160: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	160, // 161: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	8,   // 162: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	163, // 163: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	162, // 164: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	167, // 165: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	168, // 166: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	170, // 167: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	171, // 168: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	165, // 169: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	166, // 170: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	81,  // 171: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	190, // 172: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	164, // 173: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 174: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	199, // 175: flow.v1.Changed.object:type_name -> flow.v1.Object
-	169, // 176: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	199, // 177: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 178: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	14,  // 179: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	116, // 180: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	14,  // 181: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	10,  // 182: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	9,   // 183: flow.v1.Start.again:type_name -> flow.v1.Again
-	197, // 184: flow.v1.Start.code:type_name -> flow.v1.Code
-	196, // 185: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	110, // 186: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	177, // 187: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	176, // 188: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	176, // 189: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	71,  // 190: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	14,  // 191: flow.v1.Ended.call:type_name -> flow.v1.Call
-	135, // 192: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	186, // 193: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	205, // 194: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	188, // 195: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	188, // 196: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	189, // 197: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	189, // 198: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	189, // 199: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	200, // [200:200] is the sub-list for method output_type
-	200, // [200:200] is the sub-list for method input_type
-	200, // [200:200] is the sub-list for extension type_name
-	200, // [200:200] is the sub-list for extension extendee
-	0,   // [0:200] is the sub-list for field type_name
+	13,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	38,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	11,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	20,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	96,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	5,   // 51: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
+	56,  // 52: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	6,   // 53: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	13,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	12,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	102, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	188, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	58,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	198, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	66,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	198, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	84,  // 62: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	85,  // 63: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	137, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	83,  // 65: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	71,  // 66: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	197, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	98,  // 68: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	71,  // 69: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	73,  // 70: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	11,  // 71: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	76,  // 72: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	11,  // 73: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	75,  // 74: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	79,  // 75: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	76,  // 76: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	75,  // 77: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	163, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	88,  // 79: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	91,  // 80: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	23,  // 81: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	50,  // 82: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	29,  // 83: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	91,  // 84: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	96,  // 85: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	106, // 86: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	105, // 87: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	176, // 88: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	21,  // 89: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	11,  // 90: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	104, // 91: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	104, // 92: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	104, // 93: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	103, // 94: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	13,  // 95: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 96: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	11,  // 97: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	20,  // 98: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	13,  // 99: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	23,  // 100: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	16,  // 101: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	8,   // 102: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 103: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	13,  // 104: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	109, // 105: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	106, // 106: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	110, // 107: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	110, // 108: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	112, // 109: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	197, // 110: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	113, // 111: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	23,  // 112: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	123, // 113: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	135, // 114: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	129, // 115: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	196, // 116: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	199, // 117: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	129, // 118: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	200, // 119: flow.v1.Create.object:type_name -> flow.v1.Object
+	136, // 120: flow.v1.Create.functions:type_name -> flow.v1.Function
+	187, // 121: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	135, // 122: flow.v1.Create.by:type_name -> flow.v1.By
+	137, // 123: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	197, // 124: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	201, // 125: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	202, // 126: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	203, // 127: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	204, // 128: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	200, // 129: flow.v1.Update.object:type_name -> flow.v1.Object
+	136, // 130: flow.v1.Update.functions:type_name -> flow.v1.Function
+	187, // 131: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	135, // 132: flow.v1.Update.by:type_name -> flow.v1.By
+	145, // 133: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	204, // 134: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	135, // 135: flow.v1.Delete.by:type_name -> flow.v1.By
+	205, // 136: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	135, // 137: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	135, // 138: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	135, // 139: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	204, // 140: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	135, // 141: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	163, // 142: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	206, // 143: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	206, // 144: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	145, // 145: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	135, // 146: flow.v1.Rollback.by:type_name -> flow.v1.By
+	149, // 147: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	154, // 148: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	135, // 149: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	152, // 150: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	153, // 151: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	134, // 152: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	138, // 153: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	139, // 154: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	156, // 155: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	200, // 156: flow.v1.Report.workers:type_name -> flow.v1.Object
+	186, // 157: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	207, // 158: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	186, // 159: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	161, // 160: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	208, // 161: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	161, // 162: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	9,   // 163: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	164, // 164: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	163, // 165: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	168, // 166: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	169, // 167: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	171, // 168: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	172, // 169: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	166, // 170: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	167, // 171: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	82,  // 172: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	191, // 173: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	165, // 174: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 175: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	200, // 176: flow.v1.Changed.object:type_name -> flow.v1.Object
+	170, // 177: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	200, // 178: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 179: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	15,  // 180: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	117, // 181: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	15,  // 182: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	11,  // 183: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	10,  // 184: flow.v1.Start.again:type_name -> flow.v1.Again
+	198, // 185: flow.v1.Start.code:type_name -> flow.v1.Code
+	197, // 186: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	111, // 187: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	178, // 188: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	177, // 189: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	177, // 190: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	72,  // 191: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	15,  // 192: flow.v1.Ended.call:type_name -> flow.v1.Call
+	136, // 193: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	187, // 194: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	206, // 195: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	189, // 196: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	189, // 197: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	190, // 198: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	190, // 199: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	190, // 200: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	201, // [201:201] is the sub-list for method output_type
+	201, // [201:201] is the sub-list for method input_type
+	201, // [201:201] is the sub-list for extension type_name
+	201, // [201:201] is the sub-list for extension extendee
+	0,   // [0:201] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -18630,7 +18717,7 @@ func file_messages_commands_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
-			NumEnums:      10,
+			NumEnums:      11,
 			NumMessages:   186,
 			NumExtensions: 0,
 			NumServices:   0,

@@ -43,6 +43,10 @@ type Environment struct {
 	Apart   bool     // it runs as a user of its own, who reads none of the node's files
 	Sharing *Sharing // nil: each worker has a process of its own
 
+	// Concurrency is the most calls that this node runs at once, from the project's table or the node's
+	// flag. If it is 0, the code is never forked, and shares processes only as --call-cpus allows.
+	Concurrency int
+
 	Resources     *ResourceRequest  // nil if its workers need no named resource
 	Units         map[string][]int  // the units of a worker that starts, by resource
 	UnitVariables map[string]string // the environment variables that name those units
@@ -64,6 +68,10 @@ type Sharing struct {
 	Code     string // names the code and its processor: workers with the same may share
 	Calls    int    // that one process runs side by side
 	MaxCalls int64  // after which a process is replaced; 0: none
+
+	// Processes is set only with Environment.Concurrency, and limits the processes that take new calls.
+	// All functions then share them, synchronous ones too, and Calls limits the calls of all processes.
+	Processes int
 }
 
 // The languages that functions are written in.

@@ -52,7 +52,7 @@ package messages
 //	   once: a workflow keeps what runs it again, and its rest is done once
 //	   nested: a saved workflow keeps its place, and the failure of a step's workflow has the path of that step
 //	9  and later: see the constants with each value
-const FeatureLevel = 12
+const FeatureLevel = 13
 
 // These constants give the first level of each feature, in ascending order. A released value never changes.
 const (
@@ -374,4 +374,11 @@ const (
 	// LevelValueFiles is the first feature level with value files. Earlier releases can read them, but
 	// cannot free their space on a full disk.
 	LevelValueFiles = 12
+
+	// LevelConcurrency is the first level with wide slots, the setting concurrency, and functions that
+	// run alone.
+	LevelConcurrency = 13
+	// LevelRepair is the first level at which damaged servers replace themselves, and servers probe
+	// worker nodes.
+	LevelRepair = 13
 )
