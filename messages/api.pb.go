@@ -12097,8 +12097,10 @@ type NetworkInfo struct {
 	OutdatedVersions []string `protobuf:"bytes,409,rep,name=outdated_versions,json=outdatedVersions,proto3" json:"outdated_versions,omitempty"`
 	// The build problems of the processors that the caller may read, on the nodes that are up.
 	BuildProblems []*BuildProblem `protobuf:"bytes,450,rep,name=build_problems,json=buildProblems,proto3" json:"build_problems,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The servers of other networks that the responding node is in contact with.
+	ForeignServers []*ForeignServer `protobuf:"bytes,560,rep,name=foreign_servers,json=foreignServers,proto3" json:"foreign_servers,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *NetworkInfo) Reset() {
@@ -12271,6 +12273,89 @@ func (x *NetworkInfo) GetBuildProblems() []*BuildProblem {
 	return nil
 }
 
+func (x *NetworkInfo) GetForeignServers() []*ForeignServer {
+	if x != nil {
+		return x.ForeignServers
+	}
+	return nil
+}
+
+// A server of another network that uses, or contacts, an address of this network.
+type ForeignServer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How the server was found. `member` means that it responds at the address of a missing member,
+	// and `join` that it responds at another address from `--join`. `former` means that it belongs to
+	// a network that this one was recovered or restored from, and tries to join. `knock` means that it
+	// expects one of its own members at the responding node's address, which is not authenticated.
+	FoundBy string `protobuf:"bytes,1,opt,name=found_by,json=foundBy,proto3" json:"found_by,omitempty"`
+	// The server's API address. For `knock`, it is only the host.
+	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	// The name of the missing member, or for `former` the name of the server. It may be empty.
+	Node string `protobuf:"bytes,3,opt,name=node,proto3" json:"node,omitempty"`
+	// Whether the server has stopped serving requests, and waits to be repaired.
+	Parked        bool `protobuf:"varint,4,opt,name=parked,proto3" json:"parked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForeignServer) Reset() {
+	*x = ForeignServer{}
+	mi := &file_messages_api_proto_msgTypes[143]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForeignServer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForeignServer) ProtoMessage() {}
+
+func (x *ForeignServer) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[143]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
+func (*ForeignServer) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
+}
+
+func (x *ForeignServer) GetFoundBy() string {
+	if x != nil {
+		return x.FoundBy
+	}
+	return ""
+}
+
+func (x *ForeignServer) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *ForeignServer) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ForeignServer) GetParked() bool {
+	if x != nil {
+		return x.Parked
+	}
+	return false
+}
+
 type GroupInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The Raft group's number. Group 0 is the meta group.
@@ -12307,7 +12392,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12319,7 +12404,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12332,7 +12417,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -12450,7 +12535,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12462,7 +12547,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12475,7 +12560,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -12530,7 +12615,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12542,7 +12627,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12555,7 +12640,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Explanation) GetId() string {
@@ -12694,7 +12779,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12706,7 +12791,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12719,7 +12804,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -12781,7 +12866,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12793,7 +12878,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12806,7 +12891,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Notice) GetChannel() string {
@@ -12919,7 +13004,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12931,7 +13016,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12944,7 +13029,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -12971,7 +13056,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12983,7 +13068,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12996,7 +13081,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -13025,7 +13110,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13037,7 +13122,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13050,7 +13135,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -13096,7 +13181,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13108,7 +13193,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13121,7 +13206,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -13180,7 +13265,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13192,7 +13277,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13205,7 +13290,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -13248,7 +13333,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13260,7 +13345,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13273,7 +13358,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -13333,7 +13418,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13345,7 +13430,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13358,7 +13443,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -13395,7 +13480,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13407,7 +13492,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13420,7 +13505,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -13447,7 +13532,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13459,7 +13544,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13472,7 +13557,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -13499,7 +13584,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13511,7 +13596,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13524,7 +13609,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -13542,7 +13627,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13554,7 +13639,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13567,7 +13652,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 type ResumeRequest struct {
@@ -13578,7 +13663,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13590,7 +13675,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13603,7 +13688,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 type FinishUpgradeRequest struct {
@@ -13614,7 +13699,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13626,7 +13711,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13639,7 +13724,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 type LoginRequest struct {
@@ -13662,7 +13747,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13674,7 +13759,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13687,7 +13772,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -13740,7 +13825,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13752,7 +13837,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13765,7 +13850,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -13781,7 +13866,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13793,7 +13878,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13806,7 +13891,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -13836,7 +13921,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13848,7 +13933,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13861,7 +13946,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -13895,7 +13980,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13907,7 +13992,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13920,7 +14005,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Credential) GetToken() string {
@@ -13959,7 +14044,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13971,7 +14056,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13984,7 +14069,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 type Identity struct {
@@ -14011,7 +14096,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14023,7 +14108,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14036,7 +14121,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Identity) GetUser() string {
@@ -14109,7 +14194,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14121,7 +14206,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14134,7 +14219,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -14170,7 +14255,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14182,7 +14267,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14195,7 +14280,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -14242,7 +14327,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14254,7 +14339,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14267,7 +14352,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -14335,7 +14420,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14347,7 +14432,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14360,7 +14445,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -14424,7 +14509,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14436,7 +14521,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14449,7 +14534,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -14477,7 +14562,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14489,7 +14574,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14502,7 +14587,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -14531,7 +14616,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14543,7 +14628,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14556,7 +14641,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -14581,7 +14666,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14593,7 +14678,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14606,7 +14691,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -14631,7 +14716,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14643,7 +14728,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14656,7 +14741,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -14716,7 +14801,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14728,7 +14813,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14741,7 +14826,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -14785,7 +14870,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14797,7 +14882,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14810,7 +14895,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -14847,7 +14932,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14859,7 +14944,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14872,7 +14957,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -14928,7 +15013,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14940,7 +15025,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14953,7 +15038,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -14978,7 +15063,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14990,7 +15075,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15003,7 +15088,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 type RotateResponse struct {
@@ -15018,7 +15103,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15030,7 +15115,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15043,7 +15128,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -15070,7 +15155,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15082,7 +15167,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15095,7 +15180,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -15117,7 +15202,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15129,7 +15214,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15142,7 +15227,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -15171,7 +15256,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15183,7 +15268,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15196,7 +15281,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -15222,7 +15307,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15234,7 +15319,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15247,7 +15332,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -15269,7 +15354,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15281,7 +15366,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15294,7 +15379,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -15321,7 +15406,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15333,7 +15418,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15346,7 +15431,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -15378,7 +15463,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15390,7 +15475,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15403,7 +15488,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -15489,7 +15574,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15501,7 +15586,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15514,7 +15599,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -15642,7 +15727,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15654,7 +15739,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15667,7 +15752,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -15701,7 +15786,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15713,7 +15798,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15726,7 +15811,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -15765,7 +15850,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15777,7 +15862,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15790,7 +15875,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -15812,7 +15897,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15824,7 +15909,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15837,7 +15922,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -15897,7 +15982,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15909,7 +15994,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15922,7 +16007,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -15988,7 +16073,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16000,7 +16085,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16013,7 +16098,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -16050,7 +16135,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16062,7 +16147,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16075,7 +16160,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -16113,7 +16198,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16125,7 +16210,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16138,7 +16223,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -16189,7 +16274,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16201,7 +16286,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16214,7 +16299,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -16292,7 +16377,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16304,7 +16389,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16317,7 +16402,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -16385,7 +16470,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16397,7 +16482,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16410,7 +16495,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -16483,7 +16568,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16495,7 +16580,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16508,7 +16593,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -16544,7 +16629,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16556,7 +16641,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16569,7 +16654,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -16600,7 +16685,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16612,7 +16697,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16625,7 +16710,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -16657,7 +16742,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16669,7 +16754,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16682,7 +16767,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 type DescribeResponse struct {
@@ -16694,7 +16779,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16706,7 +16791,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16719,7 +16804,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -16741,7 +16826,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16753,7 +16838,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16766,7 +16851,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *TableInfo) GetName() string {
@@ -16805,7 +16890,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16817,7 +16902,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16830,7 +16915,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -16871,7 +16956,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16883,7 +16968,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16896,7 +16981,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -16919,7 +17004,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16931,7 +17016,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16944,7 +17029,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -16982,7 +17067,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16994,7 +17079,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17007,7 +17092,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -17053,7 +17138,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17065,7 +17150,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17078,7 +17163,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -17145,7 +17230,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17157,7 +17242,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17170,7 +17255,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 type ListFlowsResponse struct {
@@ -17184,7 +17269,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17196,7 +17281,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17209,7 +17294,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -17244,7 +17329,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17256,7 +17341,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17269,7 +17354,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -17320,7 +17405,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17332,7 +17417,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17345,7 +17430,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -17372,7 +17457,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17384,7 +17469,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17397,7 +17482,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -17417,7 +17502,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17429,7 +17514,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17442,7 +17527,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -17465,7 +17550,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17477,7 +17562,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17490,7 +17575,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Commit) GetHash() string {
@@ -17538,7 +17623,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17550,7 +17635,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17563,7 +17648,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -17604,7 +17689,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17616,7 +17701,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17629,7 +17714,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -17655,7 +17740,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17667,7 +17752,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17680,7 +17765,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -17721,7 +17806,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17733,7 +17818,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17746,7 +17831,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -17764,7 +17849,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17776,7 +17861,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17789,7 +17874,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 type ListRepositoriesResponse struct {
@@ -17802,7 +17887,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17814,7 +17899,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17827,7 +17912,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -17847,7 +17932,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17859,7 +17944,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17872,7 +17957,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -17890,7 +17975,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17902,7 +17987,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17915,7 +18000,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 type ListVersionsRequest struct {
@@ -17929,7 +18014,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17941,7 +18026,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17954,7 +18039,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -17981,7 +18066,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17993,7 +18078,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18006,7 +18091,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -18027,7 +18112,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18039,7 +18124,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18052,7 +18137,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -18083,7 +18168,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18095,7 +18180,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18108,7 +18193,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -18142,7 +18227,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18154,7 +18239,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18167,7 +18252,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -18187,7 +18272,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18199,7 +18284,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18212,7 +18297,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -18239,7 +18324,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18251,7 +18336,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18264,7 +18349,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -18305,7 +18390,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18317,7 +18402,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18330,7 +18415,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -18424,7 +18509,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18436,7 +18521,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18449,7 +18534,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *BlobShare) GetName() string {
@@ -19507,7 +19592,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
 	"\x06target\x18\x04 \x01(\tR\x06target\x12\x1a\n" +
 	"\bargument\x18\x05 \x01(\tR\bargument\"\x13\n" +
-	"\x11GetNetworkRequest\"\xbf\x05\n" +
+	"\x11GetNetworkRequest\"\x81\x06\n" +
 	"\vNetworkInfo\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -19530,7 +19615,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x12pending_partitions\x18d \x01(\rR\x11pendingPartitions\x12.\n" +
 	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\x12,\n" +
 	"\x11outdated_versions\x18\x99\x03 \x03(\tR\x10outdatedVersions\x12=\n" +
-	"\x0ebuild_problems\x18\xc2\x03 \x03(\v2\x15.flow.v1.BuildProblemR\rbuildProblems\"\xae\x03\n" +
+	"\x0ebuild_problems\x18\xc2\x03 \x03(\v2\x15.flow.v1.BuildProblemR\rbuildProblems\x12@\n" +
+	"\x0fforeign_servers\x18\xb0\x04 \x03(\v2\x16.flow.v1.ForeignServerR\x0eforeignServers\"p\n" +
+	"\rForeignServer\x12\x19\n" +
+	"\bfound_by\x18\x01 \x01(\tR\afoundBy\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
+	"\x04node\x18\x03 \x01(\tR\x04node\x12\x16\n" +
+	"\x06parked\x18\x04 \x01(\bR\x06parked\"\xae\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -20125,7 +20216,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 249)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 250)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -20271,158 +20362,159 @@ var file_messages_api_proto_goTypes = []any{
 	(*FlowPlug)(nil),                    // 141: flow.v1.FlowPlug
 	(*GetNetworkRequest)(nil),           // 142: flow.v1.GetNetworkRequest
 	(*NetworkInfo)(nil),                 // 143: flow.v1.NetworkInfo
-	(*GroupInfo)(nil),                   // 144: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 145: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 146: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 147: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 148: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 149: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 150: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 151: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 152: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 153: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 154: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 155: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 156: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 157: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 158: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 159: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 160: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 161: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 162: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 163: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 164: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 165: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 166: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 167: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 168: flow.v1.Identity
-	(*CanRequest)(nil),                  // 169: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 170: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 171: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 172: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 173: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 174: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 175: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 176: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 177: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 178: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 179: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 180: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 181: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 182: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 183: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 184: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 185: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 186: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 187: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 188: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 189: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 190: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 191: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 192: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 193: flow.v1.History
-	(*GetRatesRequest)(nil),             // 194: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 195: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 196: flow.v1.Minute
-	(*ExportRequest)(nil),               // 197: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 198: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 199: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 200: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 201: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 202: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 203: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 204: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 205: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 206: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 207: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 208: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 209: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 210: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 211: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 212: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 213: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 214: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 215: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 216: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 217: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 218: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 219: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 220: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 221: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 222: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 223: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 224: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 225: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 226: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 227: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 228: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 229: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 230: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 231: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 232: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 233: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 234: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 235: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 236: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 237: flow.v1.BlobShare
-	nil,                                 // 238: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 239: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 240: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 241: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 242: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 243: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 244: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 245: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 246: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 247: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 248: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 249: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 250: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 251: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 252: flow.v1.RewindPlan
-	(*Turn)(nil),                        // 253: flow.v1.Turn
-	(*TurnInput)(nil),                   // 254: flow.v1.TurnInput
-	(*Code)(nil),                        // 255: flow.v1.Code
-	(FunctionKind)(0),                   // 256: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 257: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 258: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 259: flow.v1.Arrival
-	(*Failure)(nil),                     // 260: flow.v1.Failure
-	(*Event)(nil),                       // 261: flow.v1.Event
-	(*Arguments)(nil),                   // 262: flow.v1.Arguments
-	(*Awaited)(nil),                     // 263: flow.v1.Awaited
-	(*Progress)(nil),                    // 264: flow.v1.Progress
-	(*Object)(nil),                      // 265: flow.v1.Object
-	(Kind)(0),                           // 266: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 267: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 268: flow.v1.Processor
-	(*Function)(nil),                    // 269: flow.v1.Function
-	(*Point)(nil),                       // 270: flow.v1.Point
-	(*BackupStatus)(nil),                // 271: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 272: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 273: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 274: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 275: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 276: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 277: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 278: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 279: flow.v1.MapPage
+	(*ForeignServer)(nil),               // 144: flow.v1.ForeignServer
+	(*GroupInfo)(nil),                   // 145: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 146: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 147: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 148: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 149: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 150: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 151: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 152: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 153: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 154: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 155: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 156: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 157: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 158: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 159: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 160: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 161: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 162: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 163: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 164: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 165: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 166: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 167: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 168: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 169: flow.v1.Identity
+	(*CanRequest)(nil),                  // 170: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 171: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 172: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 173: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 174: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 175: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 176: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 177: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 178: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 179: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 180: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 181: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 182: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 183: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 184: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 185: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 186: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 187: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 188: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 189: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 190: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 191: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 192: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 193: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 194: flow.v1.History
+	(*GetRatesRequest)(nil),             // 195: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 196: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 197: flow.v1.Minute
+	(*ExportRequest)(nil),               // 198: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 199: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 200: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 201: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 202: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 203: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 204: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 205: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 206: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 207: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 208: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 209: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 210: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 211: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 212: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 213: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 214: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 215: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 216: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 217: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 218: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 219: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 220: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 221: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 222: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 223: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 224: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 225: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 226: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 227: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 228: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 229: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 230: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 231: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 232: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 233: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 234: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 235: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 236: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 237: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 238: flow.v1.BlobShare
+	nil,                                 // 239: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 240: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 241: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 242: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 243: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 244: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 245: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 246: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 247: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 248: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 249: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 250: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 251: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 252: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 253: flow.v1.RewindPlan
+	(*Turn)(nil),                        // 254: flow.v1.Turn
+	(*TurnInput)(nil),                   // 255: flow.v1.TurnInput
+	(*Code)(nil),                        // 256: flow.v1.Code
+	(FunctionKind)(0),                   // 257: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 258: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 259: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 260: flow.v1.Arrival
+	(*Failure)(nil),                     // 261: flow.v1.Failure
+	(*Event)(nil),                       // 262: flow.v1.Event
+	(*Arguments)(nil),                   // 263: flow.v1.Arguments
+	(*Awaited)(nil),                     // 264: flow.v1.Awaited
+	(*Progress)(nil),                    // 265: flow.v1.Progress
+	(*Object)(nil),                      // 266: flow.v1.Object
+	(Kind)(0),                           // 267: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 268: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 269: flow.v1.Processor
+	(*Function)(nil),                    // 270: flow.v1.Function
+	(*Point)(nil),                       // 271: flow.v1.Point
+	(*BackupStatus)(nil),                // 272: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 273: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 274: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 275: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 276: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 277: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 278: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 279: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 280: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	238, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	239, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	240, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	239, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	240, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	241, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
 	95,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	241, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	242, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	60,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	23,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	242, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	243, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	244, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	243, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	244, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	245, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	26,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	27,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	27,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -20432,72 +20524,72 @@ var file_messages_api_proto_depIdxs = []int32{
 	32,  // 20: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
 	35,  // 21: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
 	46,  // 22: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	250, // 23: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	251, // 23: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
 	43,  // 24: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
 	35,  // 25: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	47,  // 26: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	251, // 27: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	252, // 28: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	252, // 27: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	253, // 28: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
 	52,  // 29: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
 	95,  // 30: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	253, // 31: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	254, // 32: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	254, // 33: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	252, // 34: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	254, // 31: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	255, // 32: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	255, // 33: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	253, // 34: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
 	95,  // 35: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	255, // 36: flow.v1.Recording.code:type_name -> flow.v1.Code
-	253, // 37: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	253, // 38: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	255, // 39: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	256, // 36: flow.v1.Recording.code:type_name -> flow.v1.Code
+	254, // 37: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	254, // 38: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	256, // 39: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
 	57,  // 40: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	256, // 41: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	245, // 42: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	257, // 43: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	257, // 41: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	246, // 42: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	258, // 43: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
 	60,  // 44: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	257, // 45: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	258, // 45: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
 	60,  // 46: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	66,  // 47: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
 	61,  // 48: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
 	63,  // 49: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	68,  // 50: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	258, // 51: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	259, // 51: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
 	60,  // 52: flow.v1.SendResult.position:type_name -> flow.v1.Position
 	70,  // 53: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
 	72,  // 54: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
 	95,  // 55: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	258, // 56: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	259, // 56: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
 	75,  // 57: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
 	60,  // 58: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
 	61,  // 59: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	76,  // 60: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	95,  // 61: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	258, // 62: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	259, // 62: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	77,  // 63: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	79,  // 64: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	259, // 65: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	260, // 65: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	95,  // 66: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	60,  // 67: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	87,  // 68: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	258, // 69: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	259, // 69: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
 	92,  // 70: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
 	0,   // 71: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
 	94,  // 72: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	258, // 73: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	260, // 74: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	261, // 75: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	262, // 76: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	259, // 73: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	261, // 74: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	262, // 75: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	263, // 76: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	60,  // 77: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	263, // 78: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	264, // 79: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	256, // 80: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	257, // 81: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	264, // 78: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	265, // 79: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	257, // 80: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	258, // 81: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
 	98,  // 82: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	95,  // 83: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	246, // 84: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	247, // 84: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	103, // 85: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	258, // 86: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	259, // 86: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	106, // 87: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	258, // 88: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	259, // 88: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	60,  // 89: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	110, // 90: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	95,  // 91: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
@@ -20506,308 +20598,309 @@ var file_messages_api_proto_depIdxs = []int32{
 	61,  // 94: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
 	95,  // 95: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
 	95,  // 96: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	265, // 97: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	266, // 98: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	265, // 99: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	266, // 100: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	266, // 101: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	266, // 97: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	267, // 98: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	266, // 99: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	267, // 100: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	267, // 101: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
 	60,  // 102: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	265, // 103: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	266, // 103: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
 	60,  // 104: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	265, // 105: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	265, // 106: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	266, // 105: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	266, // 106: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
 	78,  // 107: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	267, // 108: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	268, // 108: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
 	122, // 109: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	266, // 110: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	267, // 110: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
 	60,  // 111: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	265, // 112: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	266, // 112: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
 	60,  // 113: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	268, // 114: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	269, // 115: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	269, // 114: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	270, // 115: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
 	128, // 116: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
 	136, // 117: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	247, // 118: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	248, // 118: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
 	139, // 119: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
 	141, // 120: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
 	140, // 121: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	146, // 122: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	147, // 122: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
 	79,  // 123: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	270, // 124: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	265, // 125: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	144, // 126: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	271, // 127: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	272, // 128: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	273, // 129: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	95,  // 130: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	151, // 131: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	152, // 132: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	155, // 133: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	155, // 134: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	95,  // 135: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	152, // 136: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	60,  // 137: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	178, // 138: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	179, // 139: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	179, // 140: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	266, // 141: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	274, // 142: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	190, // 143: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	191, // 144: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	248, // 145: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	196, // 146: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	210, // 147: flow.v1.History.rates:type_name -> flow.v1.Rates
-	199, // 148: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	60,  // 149: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	266, // 150: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	199, // 151: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	202, // 152: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	60,  // 153: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	266, // 154: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	203, // 155: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	208, // 156: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	209, // 157: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	249, // 158: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	213, // 159: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	216, // 160: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	275, // 161: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	220, // 162: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	276, // 163: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	277, // 164: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	278, // 165: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	232, // 166: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	234, // 167: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	270, // 168: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	237, // 169: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	237, // 170: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	237, // 171: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	61,  // 172: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	61,  // 173: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	63,  // 174: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	65,  // 175: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	69,  // 176: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	73,  // 177: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	76,  // 178: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	80,  // 179: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	81,  // 180: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	83,  // 181: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	109, // 182: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	112, // 183: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	115, // 184: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	84,  // 185: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	85,  // 186: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	88,  // 187: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	96,  // 188: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	211, // 189: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	99,  // 190: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	100, // 191: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	101, // 192: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	104, // 193: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	107, // 194: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	89,  // 195: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	90,  // 196: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	145, // 197: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	147, // 198: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	149, // 199: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	153, // 200: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 201: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	117, // 202: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	118, // 203: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	119, // 204: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	120, // 205: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	123, // 206: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	120, // 207: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	125, // 208: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	126, // 209: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	129, // 210: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	131, // 211: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	132, // 212: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	133, // 213: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	134, // 214: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	137, // 215: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	142, // 216: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	188, // 217: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	192, // 218: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	194, // 219: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	214, // 220: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	217, // 221: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	218, // 222: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	229, // 223: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	221, // 224: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	223, // 225: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	225, // 226: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	227, // 227: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	231, // 228: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	235, // 229: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	156, // 230: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	158, // 231: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	159, // 232: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	160, // 233: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	161, // 234: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	162, // 235: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	163, // 236: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	165, // 237: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	167, // 238: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	169, // 239: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	171, // 240: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	172, // 241: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	174, // 242: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	184, // 243: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	186, // 244: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	180, // 245: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	182, // 246: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	176, // 247: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 248: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 249: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 250: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 251: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 252: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 253: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 254: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 255: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	61,  // 256: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 257: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 258: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 259: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	33,  // 260: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	36,  // 261: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	37,  // 262: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	39,  // 263: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	40,  // 264: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	41,  // 265: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	44,  // 266: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	45,  // 267: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	48,  // 268: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	49,  // 269: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	50,  // 270: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	53,  // 271: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	55,  // 272: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	58,  // 273: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	24,  // 274: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 275: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	29,  // 276: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 277: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	204, // 278: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	206, // 279: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	197, // 280: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	200, // 281: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	200, // 282: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	95,  // 283: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	62,  // 284: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	64,  // 285: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	67,  // 286: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	71,  // 287: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	74,  // 288: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	77,  // 289: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	95,  // 290: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	82,  // 291: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	95,  // 292: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	111, // 293: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	114, // 294: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	116, // 295: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	95,  // 296: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	86,  // 297: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	93,  // 298: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	97,  // 299: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	212, // 300: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	98,  // 301: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	98,  // 302: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	102, // 303: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	105, // 304: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	108, // 305: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	92,  // 306: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	91,  // 307: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	146, // 308: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	148, // 309: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	150, // 310: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	154, // 311: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 312: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	121, // 313: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	121, // 314: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	121, // 315: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	121, // 316: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	124, // 317: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	121, // 318: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	121, // 319: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	127, // 320: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	130, // 321: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	136, // 322: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	136, // 323: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	136, // 324: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	135, // 325: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	138, // 326: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	143, // 327: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	189, // 328: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	193, // 329: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	195, // 330: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	215, // 331: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	121, // 332: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	219, // 333: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	230, // 334: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	222, // 335: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	224, // 336: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	226, // 337: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	228, // 338: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	136, // 339: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	236, // 340: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	157, // 341: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	121, // 342: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	121, // 343: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	121, // 344: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	121, // 345: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	166, // 346: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	164, // 347: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	166, // 348: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	168, // 349: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	170, // 350: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	166, // 351: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	173, // 352: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	175, // 353: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	185, // 354: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	187, // 355: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	181, // 356: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	183, // 357: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	177, // 358: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	62,  // 359: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	95,  // 360: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	95,  // 361: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	95,  // 362: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	62,  // 363: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 364: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 365: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 366: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 367: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 368: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 369: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 370: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	34,  // 371: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	35,  // 372: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	38,  // 373: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	46,  // 374: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	279, // 375: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	42,  // 376: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	46,  // 377: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	46,  // 378: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	52,  // 379: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	52,  // 380: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	51,  // 381: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	54,  // 382: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	56,  // 383: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	59,  // 384: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	25,  // 385: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	25,  // 386: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	30,  // 387: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 388: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	205, // 389: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	207, // 390: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	198, // 391: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	201, // 392: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	201, // 393: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	283, // [283:394] is the sub-list for method output_type
-	172, // [172:283] is the sub-list for method input_type
-	172, // [172:172] is the sub-list for extension type_name
-	172, // [172:172] is the sub-list for extension extendee
-	0,   // [0:172] is the sub-list for field type_name
+	271, // 124: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	266, // 125: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	145, // 126: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	272, // 127: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	273, // 128: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	144, // 129: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	274, // 130: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	95,  // 131: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	152, // 132: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	153, // 133: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	156, // 134: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	156, // 135: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	95,  // 136: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	153, // 137: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	60,  // 138: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	179, // 139: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	180, // 140: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	180, // 141: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	267, // 142: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	275, // 143: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	191, // 144: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	192, // 145: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	249, // 146: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	197, // 147: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	211, // 148: flow.v1.History.rates:type_name -> flow.v1.Rates
+	200, // 149: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	60,  // 150: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	267, // 151: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	200, // 152: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	203, // 153: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	60,  // 154: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	267, // 155: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	204, // 156: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	209, // 157: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	210, // 158: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	250, // 159: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	214, // 160: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	217, // 161: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	276, // 162: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	221, // 163: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	277, // 164: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	278, // 165: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	279, // 166: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	233, // 167: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	235, // 168: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	271, // 169: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	238, // 170: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	238, // 171: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	238, // 172: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	61,  // 173: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	61,  // 174: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	63,  // 175: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	65,  // 176: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	69,  // 177: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	73,  // 178: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	76,  // 179: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	80,  // 180: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	81,  // 181: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	83,  // 182: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	109, // 183: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	112, // 184: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	115, // 185: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	84,  // 186: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	85,  // 187: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	88,  // 188: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	96,  // 189: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	212, // 190: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	99,  // 191: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	100, // 192: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	101, // 193: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	104, // 194: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	107, // 195: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	89,  // 196: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	90,  // 197: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	146, // 198: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	148, // 199: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	150, // 200: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	154, // 201: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 202: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	117, // 203: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	118, // 204: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	119, // 205: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	120, // 206: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	123, // 207: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	120, // 208: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	125, // 209: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	126, // 210: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	129, // 211: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	131, // 212: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	132, // 213: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	133, // 214: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	134, // 215: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	137, // 216: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	142, // 217: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	189, // 218: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	193, // 219: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	195, // 220: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	215, // 221: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	218, // 222: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	219, // 223: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	230, // 224: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	222, // 225: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	224, // 226: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	226, // 227: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	228, // 228: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	232, // 229: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	236, // 230: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	157, // 231: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	159, // 232: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	160, // 233: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	161, // 234: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	162, // 235: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	163, // 236: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	164, // 237: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	166, // 238: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	168, // 239: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	170, // 240: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	172, // 241: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	173, // 242: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	175, // 243: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	185, // 244: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	187, // 245: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	181, // 246: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	183, // 247: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	177, // 248: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	15,  // 249: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	16,  // 250: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	16,  // 251: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	17,  // 252: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	17,  // 253: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	18,  // 254: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	10,  // 255: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	7,   // 256: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	61,  // 257: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	12,  // 258: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	3,   // 259: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	5,   // 260: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	33,  // 261: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	36,  // 262: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	37,  // 263: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	39,  // 264: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	40,  // 265: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	41,  // 266: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	44,  // 267: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	45,  // 268: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	48,  // 269: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	49,  // 270: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	50,  // 271: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	53,  // 272: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	55,  // 273: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	58,  // 274: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	24,  // 275: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	24,  // 276: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	29,  // 277: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	20,  // 278: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	205, // 279: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	207, // 280: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	198, // 281: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	201, // 282: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	201, // 283: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	95,  // 284: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	62,  // 285: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	64,  // 286: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	67,  // 287: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	71,  // 288: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	74,  // 289: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	77,  // 290: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	95,  // 291: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	82,  // 292: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	95,  // 293: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	111, // 294: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	114, // 295: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	116, // 296: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	95,  // 297: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	86,  // 298: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	93,  // 299: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	97,  // 300: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	213, // 301: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	98,  // 302: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	98,  // 303: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	102, // 304: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	105, // 305: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	108, // 306: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	92,  // 307: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	91,  // 308: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	147, // 309: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	149, // 310: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	151, // 311: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	155, // 312: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 313: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	121, // 314: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	121, // 315: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	121, // 316: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	121, // 317: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	124, // 318: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	121, // 319: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	121, // 320: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	127, // 321: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	130, // 322: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	136, // 323: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	136, // 324: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	136, // 325: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	135, // 326: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	138, // 327: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	143, // 328: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	190, // 329: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	194, // 330: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	196, // 331: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	216, // 332: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	121, // 333: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	220, // 334: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	231, // 335: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	223, // 336: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	225, // 337: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	227, // 338: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	229, // 339: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	136, // 340: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	237, // 341: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	158, // 342: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	121, // 343: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	121, // 344: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	121, // 345: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	121, // 346: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	167, // 347: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	165, // 348: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	167, // 349: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	169, // 350: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	171, // 351: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	167, // 352: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	174, // 353: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	176, // 354: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	186, // 355: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	188, // 356: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	182, // 357: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	184, // 358: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	178, // 359: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	62,  // 360: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	95,  // 361: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	95,  // 362: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	95,  // 363: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	62,  // 364: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	19,  // 365: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	11,  // 366: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	8,   // 367: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	8,   // 368: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	13,  // 369: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	4,   // 370: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	6,   // 371: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	34,  // 372: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	35,  // 373: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	38,  // 374: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	46,  // 375: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	280, // 376: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	42,  // 377: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	46,  // 378: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	46,  // 379: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	52,  // 380: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	52,  // 381: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	51,  // 382: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	54,  // 383: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	56,  // 384: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	59,  // 385: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	25,  // 386: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	25,  // 387: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	30,  // 388: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	21,  // 389: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	206, // 390: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	208, // 391: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	199, // 392: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	202, // 393: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	202, // 394: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	284, // [284:395] is the sub-list for method output_type
+	173, // [173:284] is the sub-list for method input_type
+	173, // [173:173] is the sub-list for extension type_name
+	173, // [173:173] is the sub-list for extension extendee
+	0,   // [0:173] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -20830,14 +20923,14 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[117].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[130].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[138].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[194].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[195].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   249,
+			NumMessages:   250,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

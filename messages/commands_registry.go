@@ -89,6 +89,7 @@ const (
 	CommandRecordEdit          CommandType = 131
 	CommandRebalance           CommandType = 140
 	CommandSetTargets          CommandType = 145
+	CommandNodeLinks           CommandType = 146
 	CommandStoreCommit         CommandType = 160
 	CommandDropRepository      CommandType = 161
 	CommandRecordLogin         CommandType = 162
@@ -189,6 +190,7 @@ var commands = [...]description{
 	CommandRecordEdit:          {make: func() proto.Message { return new(RecordEdit) }, group: CommandGroup_META, brings: false, repeatable: false},
 	CommandRebalance:           {make: func() proto.Message { return new(Rebalance) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandSetTargets:          {make: func() proto.Message { return new(SetTargets) }, group: CommandGroup_META, brings: false, repeatable: false},
+	CommandNodeLinks:           {make: func() proto.Message { return new(NodeLinks) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandStoreCommit:         {make: func() proto.Message { return new(StoreCommit) }, group: CommandGroup_META, brings: true, repeatable: false},
 	CommandDropRepository:      {make: func() proto.Message { return new(DropRepository) }, group: CommandGroup_META, brings: false, repeatable: false},
 	CommandRecordLogin:         {make: func() proto.Message { return new(RecordLogin) }, group: CommandGroup_META, brings: false, repeatable: false},
@@ -374,6 +376,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandRebalance, true
 	case *SetTargets:
 		return CommandSetTargets, true
+	case *NodeLinks:
+		return CommandNodeLinks, true
 	case *StoreCommit:
 		return CommandStoreCommit, true
 	case *DropRepository:

@@ -3257,9 +3257,11 @@ type Node struct {
 	// The number of units that the node offers of each named resource, such as `{"gpu": 4}`.
 	Resources map[string]uint32 `protobuf:"bytes,90,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The code that an external node has brought. Unset for other nodes.
-	External      *ExternalCode `protobuf:"bytes,400,opt,name=external,proto3" json:"external,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	External *ExternalCode `protobuf:"bytes,400,opt,name=external,proto3" json:"external,omitempty"`
+	// The IDs of the servers that this worker node cannot reach, or that cannot connect back to it.
+	UnreachableServers []string `protobuf:"bytes,560,rep,name=unreachable_servers,json=unreachableServers,proto3" json:"unreachable_servers,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Node) Reset() {
@@ -3456,6 +3458,13 @@ func (x *Node) GetResources() map[string]uint32 {
 func (x *Node) GetExternal() *ExternalCode {
 	if x != nil {
 		return x.External
+	}
+	return nil
+}
+
+func (x *Node) GetUnreachableServers() []string {
+	if x != nil {
+		return x.UnreachableServers
 	}
 	return nil
 }
@@ -5160,7 +5169,10 @@ type Network struct {
 	// The age public keys for which the backup is encrypted. Any one of the private keys decrypts it.
 	BackupRecipients []string `protobuf:"bytes,242,rep,name=backup_recipients,json=backupRecipients,proto3" json:"backup_recipients,omitempty"`
 	// How far back the backup can be restored, in milliseconds. If 0, the default is 7 days.
-	BackupKeep    int64 `protobuf:"varint,243,opt,name=backup_keep,json=backupKeep,proto3" json:"backup_keep,omitempty"`
+	BackupKeep int64 `protobuf:"varint,243,opt,name=backup_keep,json=backupKeep,proto3" json:"backup_keep,omitempty"`
+	// The IDs in `former_ids` of the networks that `flow-node recover` replaced with this one. A
+	// network that was restored from a backup replaces none.
+	RecoveredFrom []string `protobuf:"bytes,560,rep,name=recovered_from,json=recoveredFrom,proto3" json:"recovered_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5347,6 +5359,13 @@ func (x *Network) GetBackupKeep() int64 {
 		return x.BackupKeep
 	}
 	return 0
+}
+
+func (x *Network) GetRecoveredFrom() []string {
+	if x != nil {
+		return x.RecoveredFrom
+	}
+	return nil
 }
 
 // The progress of a network's continuous backup. Times are in Unix microseconds.
@@ -6373,7 +6392,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\vhas_default\x18\x04 \x01(\bR\n" +
 	"hasDefault\x12!\n" +
 	"\fdefault_text\x18\x05 \x01(\tR\vdefaultText\x12\x12\n" +
-	"\x04type\x18\x06 \x01(\tR\x04type\"\xa5\x06\n" +
+	"\x04type\x18\x06 \x01(\tR\x04type\"\xd7\x06\n" +
 	"\x04Node\x12\x1a\n" +
 	"\bhostname\x18\x01 \x01(\tR\bhostname\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\x05R\x04cpus\x12\x18\n" +
@@ -6403,7 +6422,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"join_token\x18) \x01(\tR\tjoinToken\x12\x12\n" +
 	"\x04zone\x18d \x01(\tR\x04zone\x12:\n" +
 	"\tresources\x18Z \x03(\v2\x1c.flow.v1.Node.ResourcesEntryR\tresources\x122\n" +
-	"\bexternal\x18\x90\x03 \x01(\v2\x15.flow.v1.ExternalCodeR\bexternal\x1a<\n" +
+	"\bexternal\x18\x90\x03 \x01(\v2\x15.flow.v1.ExternalCodeR\bexternal\x120\n" +
+	"\x13unreachable_servers\x18\xb0\x04 \x03(\tR\x12unreachableServers\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xe8\x01\n" +
@@ -6565,7 +6585,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04name\x18\n" +
 	" \x01(\tR\x04name\x12\x16\n" +
 	"\x06behind\x18\v \x01(\x03R\x06behind\x12\x14\n" +
-	"\x05since\x18\f \x01(\x03R\x05since\"\xde\x06\n" +
+	"\x05since\x18\f \x01(\x03R\x05since\"\x86\a\n" +
 	"\aNetwork\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x1e\n" +
@@ -6598,7 +6618,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\rbackup_secret\x18\xf1\x01 \x01(\tB\x04\x98\xb5\x18\x01R\fbackupSecret\x122\n" +
 	"\x11backup_recipients\x18\xf2\x01 \x03(\tB\x04\x98\xb5\x18\x01R\x10backupRecipients\x12&\n" +
 	"\vbackup_keep\x18\xf3\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\n" +
-	"backupKeep\"\xc6\x02\n" +
+	"backupKeep\x12&\n" +
+	"\x0erecovered_from\x18\xb0\x04 \x03(\tR\rrecoveredFrom\"\xc6\x02\n" +
 	"\fBackupStatus\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\tR\x02to\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1a\n" +

@@ -7526,6 +7526,51 @@ func (x *WorkerAssignment) GetDeployment() *Object {
 	return nil
 }
 
+// WorkerProbeRequest asks a server to connect back to a worker node.
+type WorkerProbeRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Boot          uint64                 `protobuf:"varint,1,opt,name=boot,proto3" json:"boot,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WorkerProbeRequest) Reset() {
+	*x = WorkerProbeRequest{}
+	mi := &file_messages_peer_proto_msgTypes[98]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WorkerProbeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WorkerProbeRequest) ProtoMessage() {}
+
+func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[98]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WorkerProbeRequest.ProtoReflect.Descriptor instead.
+func (*WorkerProbeRequest) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+}
+
+func (x *WorkerProbeRequest) GetBoot() uint64 {
+	if x != nil {
+		return x.Boot
+	}
+	return 0
+}
+
 // WorkerLeaveRequest reports that a worker node is stopping.
 type WorkerLeaveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7537,7 +7582,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7549,7 +7594,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7562,7 +7607,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+	return file_messages_peer_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -7598,7 +7643,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7610,7 +7655,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7623,7 +7668,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{99}
+	return file_messages_peer_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -7723,7 +7768,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7735,7 +7780,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7748,7 +7793,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{100}
+	return file_messages_peer_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -7783,7 +7828,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7795,7 +7840,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7808,7 +7853,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{101}
+	return file_messages_peer_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -7836,7 +7881,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7848,7 +7893,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7861,7 +7906,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{102}
+	return file_messages_peer_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -7896,7 +7941,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7908,7 +7953,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7921,7 +7966,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{103}
+	return file_messages_peer_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -7951,7 +7996,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7963,7 +8008,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7976,7 +8021,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{104}
+	return file_messages_peer_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -8017,7 +8062,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8029,7 +8074,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8042,7 +8087,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{105}
+	return file_messages_peer_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -8072,7 +8117,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8084,7 +8129,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8097,7 +8142,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{106}
+	return file_messages_peer_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -8127,7 +8172,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8139,7 +8184,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8152,7 +8197,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{107}
+	return file_messages_peer_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -8193,7 +8238,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8205,7 +8250,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8218,7 +8263,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{108}
+	return file_messages_peer_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -8825,7 +8870,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04next\x18\x02 \x01(\v2\x0f.flow.v1.ObjectR\x04next\x12/\n" +
 	"\n" +
 	"deployment\x18\x03 \x01(\v2\x0f.flow.v1.ObjectR\n" +
-	"deployment\"<\n" +
+	"deployment\"(\n" +
+	"\x12WorkerProbeRequest\x12\x12\n" +
+	"\x04boot\x18\x01 \x01(\x04R\x04boot\"<\n" +
 	"\x12WorkerLeaveRequest\x12\x12\n" +
 	"\x04boot\x18\x01 \x01(\x04R\x04boot\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\bR\x04done\"\xca\x01\n" +
@@ -8886,7 +8933,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 	return file_messages_peer_proto_rawDescData
 }
 
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 112)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 113)
 var file_messages_peer_proto_goTypes = []any{
 	(*ProposeRequest)(nil),          // 0: flow.v1.ProposeRequest
 	(*ProposeResponse)(nil),         // 1: flow.v1.ProposeResponse
@@ -8986,74 +9033,75 @@ var file_messages_peer_proto_goTypes = []any{
 	(*WorkerView)(nil),              // 95: flow.v1.WorkerView
 	(*ExternalStatus)(nil),          // 96: flow.v1.ExternalStatus
 	(*WorkerAssignment)(nil),        // 97: flow.v1.WorkerAssignment
-	(*WorkerLeaveRequest)(nil),      // 98: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 99: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 100: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 101: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 102: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 103: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 104: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 105: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 106: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 107: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 108: flow.v1.LeaseStatus
-	nil,                             // 109: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 110: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 111: flow.v1.WorkflowStanding.ToComeEntry
-	(*Reply)(nil),                   // 112: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 113: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 114: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 115: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 116: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 117: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 118: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 119: flow.v1.GetJournalRequest
-	(*GetDemandRequest)(nil),        // 120: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 121: flow.v1.Sight
-	(CallState)(0),                  // 122: flow.v1.CallState
-	(*Progress)(nil),                // 123: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 124: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 125: flow.v1.DeadLetter
-	(*Call)(nil),                    // 126: flow.v1.Call
-	(*Gate)(nil),                    // 127: flow.v1.Gate
-	(*ScheduleState)(nil),           // 128: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 129: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 130: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 131: flow.v1.Replies
-	(*SinkProgress)(nil),            // 132: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 133: flow.v1.SourceReport
-	(*Pressure)(nil),                // 134: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 135: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 136: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 137: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 138: flow.v1.Journal
-	(*MapPage)(nil),                 // 139: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 140: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 141: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 142: flow.v1.BlobRecords
-	(*Recording)(nil),               // 143: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 144: flow.v1.CanaryCounts
-	(*EraseActor)(nil),              // 145: flow.v1.EraseActor
-	(*Start)(nil),                   // 146: flow.v1.Start
-	(*Enqueue)(nil),                 // 147: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 148: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 149: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 150: flow.v1.Notice
-	(*LogPlace)(nil),                // 151: flow.v1.LogPlace
-	(*Manifest)(nil),                // 152: flow.v1.Manifest
-	(*Code)(nil),                    // 153: flow.v1.Code
-	(*Function)(nil),                // 154: flow.v1.Function
-	(*MapRange)(nil),                // 155: flow.v1.MapRange
-	(*ErrorInfo)(nil),               // 156: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 157: flow.v1.Object
-	(*Repository)(nil),              // 158: flow.v1.Repository
-	(*SetUpload)(nil),               // 159: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 160: flow.v1.BlobRecord
+	(*WorkerProbeRequest)(nil),      // 98: flow.v1.WorkerProbeRequest
+	(*WorkerLeaveRequest)(nil),      // 99: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 100: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 101: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 102: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 103: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 104: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 105: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 106: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 107: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 108: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 109: flow.v1.LeaseStatus
+	nil,                             // 110: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 111: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 112: flow.v1.WorkflowStanding.ToComeEntry
+	(*Reply)(nil),                   // 113: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 114: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 115: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 116: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 117: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 118: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 119: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 120: flow.v1.GetJournalRequest
+	(*GetDemandRequest)(nil),        // 121: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 122: flow.v1.Sight
+	(CallState)(0),                  // 123: flow.v1.CallState
+	(*Progress)(nil),                // 124: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 125: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 126: flow.v1.DeadLetter
+	(*Call)(nil),                    // 127: flow.v1.Call
+	(*Gate)(nil),                    // 128: flow.v1.Gate
+	(*ScheduleState)(nil),           // 129: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 130: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 131: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 132: flow.v1.Replies
+	(*SinkProgress)(nil),            // 133: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 134: flow.v1.SourceReport
+	(*Pressure)(nil),                // 135: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 136: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 137: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 138: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 139: flow.v1.Journal
+	(*MapPage)(nil),                 // 140: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 141: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 142: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 143: flow.v1.BlobRecords
+	(*Recording)(nil),               // 144: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 145: flow.v1.CanaryCounts
+	(*EraseActor)(nil),              // 146: flow.v1.EraseActor
+	(*Start)(nil),                   // 147: flow.v1.Start
+	(*Enqueue)(nil),                 // 148: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 149: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 150: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 151: flow.v1.Notice
+	(*LogPlace)(nil),                // 152: flow.v1.LogPlace
+	(*Manifest)(nil),                // 153: flow.v1.Manifest
+	(*Code)(nil),                    // 154: flow.v1.Code
+	(*Function)(nil),                // 155: flow.v1.Function
+	(*MapRange)(nil),                // 156: flow.v1.MapRange
+	(*ErrorInfo)(nil),               // 157: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 158: flow.v1.Object
+	(*Repository)(nil),              // 159: flow.v1.Repository
+	(*SetUpload)(nil),               // 160: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 161: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	112, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	113, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	21,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	113, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	114, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	22,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	23,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	24,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -9062,21 +9110,21 @@ var file_messages_peer_proto_depIdxs = []int32{
 	27,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	61,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	62,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	114, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	115, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	5,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	6,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	115, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	116, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	116, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	117, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	7,   // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	10,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	12,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	13,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	14,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	15,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	117, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	118, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
 	82,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	118, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	119, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	119, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	120, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
 	86,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
 	83,  // 27: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
 	32,  // 28: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
@@ -9087,102 +9135,102 @@ var file_messages_peer_proto_depIdxs = []int32{
 	70,  // 33: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
 	72,  // 34: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
 	8,   // 35: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	100, // 36: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	101, // 37: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	101, // 36: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	102, // 37: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
 	89,  // 38: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
 	20,  // 39: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	107, // 40: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	108, // 40: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
 	87,  // 41: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	120, // 42: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	113, // 43: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	121, // 44: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	109, // 45: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	110, // 46: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	122, // 47: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	123, // 48: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	111, // 49: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	121, // 42: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	114, // 43: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	122, // 44: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	110, // 45: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	111, // 46: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	123, // 47: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	124, // 48: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	112, // 49: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
 	19,  // 50: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
 	16,  // 51: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	124, // 52: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	125, // 53: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	126, // 54: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	125, // 52: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	126, // 53: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	127, // 54: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
 	36,  // 55: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
 	37,  // 56: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	127, // 57: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	128, // 57: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
 	25,  // 58: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	128, // 59: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	129, // 59: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
 	30,  // 60: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
 	28,  // 61: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	129, // 62: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	130, // 63: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	131, // 64: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	132, // 65: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	133, // 66: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	134, // 67: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	130, // 62: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	131, // 63: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	132, // 64: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	133, // 65: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	134, // 66: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	135, // 67: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
 	11,  // 68: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
 	18,  // 69: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	135, // 70: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	136, // 71: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	137, // 72: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	138, // 73: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	136, // 70: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	137, // 71: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	138, // 72: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	139, // 73: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
 	88,  // 74: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
 	85,  // 75: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
 	33,  // 76: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
 	35,  // 77: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	139, // 78: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	140, // 79: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	140, // 78: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	141, // 79: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
 	68,  // 80: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
 	71,  // 81: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
 	73,  // 82: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
 	9,   // 83: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	141, // 84: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	142, // 85: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	102, // 86: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	143, // 87: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	142, // 84: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	143, // 85: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	103, // 86: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	144, // 87: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
 	90,  // 88: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	108, // 89: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	144, // 90: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	145, // 91: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	109, // 89: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	145, // 90: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	146, // 91: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
 	34,  // 92: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	126, // 93: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	126, // 94: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	126, // 95: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	146, // 96: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	127, // 93: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	127, // 94: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	127, // 95: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	147, // 96: flow.v1.Starts.starts:type_name -> flow.v1.Start
 	46,  // 97: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
 	46,  // 98: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	147, // 99: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	126, // 100: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	148, // 99: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	127, // 100: flow.v1.CallResponse.call:type_name -> flow.v1.Call
 	53,  // 101: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	148, // 102: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	149, // 103: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	150, // 104: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	149, // 102: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	150, // 103: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	151, // 104: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
 	69,  // 105: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	151, // 106: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	151, // 107: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	123, // 108: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	152, // 109: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	152, // 110: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	153, // 111: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	154, // 112: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	152, // 106: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	152, // 107: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	124, // 108: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	153, // 109: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	153, // 110: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	154, // 111: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	155, // 112: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
 	79,  // 113: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	153, // 114: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	155, // 115: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	154, // 114: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	156, // 115: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
 	83,  // 116: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	153, // 117: flow.v1.Pin.code:type_name -> flow.v1.Code
-	156, // 118: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	154, // 117: flow.v1.Pin.code:type_name -> flow.v1.Code
+	157, // 118: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
 	93,  // 119: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
 	93,  // 120: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	149, // 121: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	157, // 122: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	158, // 123: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	150, // 121: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	158, // 122: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	159, // 123: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
 	97,  // 124: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	157, // 125: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	158, // 125: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
 	96,  // 126: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	157, // 127: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	157, // 128: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	157, // 129: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	159, // 130: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	160, // 131: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	158, // 127: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	158, // 128: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	158, // 129: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	160, // 130: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	161, // 131: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
 	17,  // 132: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
 	133, // [133:133] is the sub-list for method output_type
 	133, // [133:133] is the sub-list for method input_type
@@ -9247,7 +9295,7 @@ func file_messages_peer_proto_init() {
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[59].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[82].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[99].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[100].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
@@ -9259,7 +9307,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   112,
+			NumMessages:   113,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

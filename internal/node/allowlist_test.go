@@ -46,7 +46,7 @@ var (
 		Answer ApplyChanges Arrive BeginStep Bind Cancel ConfigureKey ConfigureProcessor ConfigureQueue
 		ConfigureSocket Create Delete Deliver Delivered DropDead EditDead EndSession EndedStep Enqueue EnqueueBatch
 		BlockParent ClockGap DecideCanary Rollback EnqueueLane ExpireSlots ForgetNode Rebalance RetainCode StoreCode PruneCode RetryNow RewindCall
-		FanOut FireSchedule Found MoveSink NodeDown NodeRemove NodeUp Orphan PlaceGroup PlaceSockets Publish PutChunk
+		FanOut FireSchedule Found MoveSink NodeDown NodeLinks NodeRemove NodeUp Orphan PlaceGroup PlaceSockets Publish PutChunk
 		RaiseFeatureLevel RecordEdit RedriveDead RemoveClass RemoveProcessor RemoveQueue RemoveSink RemoveSocket
 		ForwardIngested Ingest RemoveSource SetDiskHold
 		RerunCall ReviewManifest SendCall SetFeatureLevel SetState SetTargets StartWorkflow Steer Throttle Tick Update`)

@@ -87,7 +87,7 @@ func TestWhatOnlyTheNetworkKnowsIsNotSettable(t *testing.T) {
 		messages.Kind_KIND_SECRET:    "value used_by",
 		messages.Kind_KIND_SINK:      "behind since arrived missed reason error failing progress silent",
 		messages.Kind_KIND_SOURCE:    "partition starts resumes report start_time declared_start",
-		messages.Kind_KIND_NETWORK:   "network_id partitions feature_level former_ids",
+		messages.Kind_KIND_NETWORK:   "network_id partitions feature_level former_ids recovered_from",
 	} {
 		spec := (&messages.Object{}).ProtoReflect().Descriptor().Fields().ByName(protoreflect.Name(kind.Word())).Message().Fields()
 		may := settable(kind)

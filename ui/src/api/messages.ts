@@ -1100,6 +1100,7 @@ export interface Node {
   zone?: string;
   resources?: Record<string, number>;
   external?: ExternalCode;
+  unreachableServers?: string[];
 }
 
 export interface ExternalCode {
@@ -1201,6 +1202,7 @@ export interface Network {
   backupSecret?: string;
   backupRecipients?: string[];
   backupKeep?: string;
+  recoveredFrom?: string[];
 }
 
 export interface Repository {
@@ -1679,6 +1681,7 @@ export interface NetworkInfo {
   backup?: BackupStatus;
   outdatedVersions?: string[];
   buildProblems?: BuildProblem[];
+  foreignServers?: ForeignServer[];
 }
 
 export interface GroupInfo {
@@ -1719,6 +1722,13 @@ export interface BuildProblem {
   node?: string;
   failed?: boolean;
   message?: string;
+}
+
+export interface ForeignServer {
+  foundBy?: string;
+  address?: string;
+  node?: string;
+  parked?: boolean;
 }
 
 export interface ListSlotsRequest {
