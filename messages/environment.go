@@ -46,6 +46,9 @@ type Environment struct {
 	// Concurrency is the most calls that this node runs at once, from the project's table or the node's
 	// flag. If it is 0, the code is never forked, and shares processes only as --call-cpus allows.
 	Concurrency int
+	// Code identifies the processor's code until its next restart. Workers with the same value may be
+	// forked from one process. If it is empty, they are not.
+	Code string
 
 	Resources     *ResourceRequest  // nil if its workers need no named resource
 	Units         map[string][]int  // the units of a worker that starts, by resource

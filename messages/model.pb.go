@@ -3814,8 +3814,10 @@ type BuildProblem struct {
 	// The node's name.
 	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	// Whether the node failed to build the serving commit. Otherwise the message is a warning.
-	Failed        bool   `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
-	Message       string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	Failed  bool   `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
+	Message string `protobuf:"bytes,4,opt,name=message,proto3" json:"message,omitempty"`
+	// Whether the message says why each worker imports the app, instead of being forked.
+	Unforked      bool `protobuf:"varint,5,opt,name=unforked,proto3" json:"unforked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3876,6 +3878,13 @@ func (x *BuildProblem) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *BuildProblem) GetUnforked() bool {
+	if x != nil {
+		return x.Unforked
+	}
+	return false
 }
 
 // The placement of some of a processor's slots on one node.
@@ -6460,12 +6469,13 @@ const file_messages_model_proto_rawDesc = "" +
 	" \x01(\x03R\x06memory\x12\x18\n" +
 	"\acputime\x18\v \x01(\x03R\acputime\x12\x14\n" +
 	"\x05calls\x18\f \x01(\x03R\x05calls\x12\x14\n" +
-	"\x05state\x18\r \x01(\tR\x05state\"r\n" +
+	"\x05state\x18\r \x01(\tR\x05state\"\x8e\x01\n" +
 	"\fBuildProblem\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\bR\x06failed\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\x90\x02\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\x12\x1a\n" +
+	"\bunforked\x18\x05 \x01(\bR\bunforked\"\x90\x02\n" +
 	"\n" +
 	"Deployment\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
