@@ -37,6 +37,7 @@ type Environment struct {
 	LogMarks    bool // workers mark log records in their output; see SplitLog
 
 	EarlyVariables bool // the interpreter starts with the processor's variables; see LevelEarlyVariables
+	EarlySecrets   bool // it also starts with the secrets that configure it; see LevelEarlySecrets
 
 	Restricted bool // of built-in functions: a user who is not an admin configured them
 

@@ -381,4 +381,7 @@ const (
 	// LevelRepair is the first level at which damaged servers replace themselves, and servers probe
 	// worker nodes.
 	LevelRepair = 13
+	// LevelEarlySecrets is the first level whose commits give a variable such as TZ the same effect when
+	// it comes from a secret or from --worker-env.
+	LevelEarlySecrets = 13
 )
