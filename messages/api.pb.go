@@ -15567,7 +15567,9 @@ type SlotInfo struct {
 	// The named resource, such as `gpu`, that the slot is waiting for. Empty if there is none.
 	LacksResource string `protobuf:"bytes,90,opt,name=lacks_resource,json=lacksResource,proto3" json:"lacks_resource,omitempty"`
 	// The units of named resources that the slot's worker holds while its process exists.
-	Resources     map[string]float64 `protobuf:"bytes,91,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	Resources map[string]float64 `protobuf:"bytes,91,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	// The number of running calls, if the row describes a process that calls share. Otherwise 0.
+	Running       int32 `protobuf:"varint,500,opt,name=running,proto3" json:"running,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -15712,6 +15714,13 @@ func (x *SlotInfo) GetResources() map[string]float64 {
 		return x.Resources
 	}
 	return nil
+}
+
+func (x *SlotInfo) GetRunning() int32 {
+	if x != nil {
+		return x.Running
+	}
+	return 0
 }
 
 type GetHistoryRequest struct {
@@ -19846,7 +19855,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05slots\x18\x03 \x03(\v2\x11.flow.v1.SlotInfoR\x05slots\x12\x14\n" +
 	"\x05error\x18\x04 \x01(\tR\x05error\x12\x14\n" +
 	"\x05until\x18\x05 \x01(\x03R\x05until\x12\x14\n" +
-	"\x05fsync\x18\x06 \x01(\x03R\x05fsync\"\x94\x04\n" +
+	"\x05fsync\x18\x06 \x01(\x03R\x05fsync\"\xaf\x04\n" +
 	"\bSlotInfo\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x05R\x06number\x12\x14\n" +
@@ -19864,7 +19873,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04cpus\x18\r \x01(\x05R\x04cpus\x12!\n" +
 	"\flacks_memory\x18\x0e \x01(\bR\vlacksMemory\x12%\n" +
 	"\x0elacks_resource\x18Z \x01(\tR\rlacksResource\x12>\n" +
-	"\tresources\x18[ \x03(\v2 .flow.v1.SlotInfo.ResourcesEntryR\tresources\x1a<\n" +
+	"\tresources\x18[ \x03(\v2 .flow.v1.SlotInfo.ResourcesEntryR\tresources\x12\x19\n" +
+	"\arunning\x18\xf4\x03 \x01(\x05R\arunning\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"A\n" +

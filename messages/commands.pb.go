@@ -6000,8 +6000,8 @@ type ConfigureProcessor struct {
 	RolledBack  bool                   `protobuf:"varint,211,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"` // a rollback deployed the commit; from LevelCanaryEvidence on
 	Versions    []string               `protobuf:"bytes,400,rep,name=versions,proto3" json:"versions,omitempty"`                        // the versions other than the commit that have a ready node, sorted
 	Missing     []string               `protobuf:"bytes,401,rep,name=missing,proto3" json:"missing,omitempty"`                          // the retired functions that the current version lacks, sorted
-	// Replaces concurrency while the processor has a wide slot. It limits the running calls, and -1 means
-	// that there is no limit. If it is 0, concurrency applies. From LevelConcurrency on.
+	// Limits the running calls of all slots, while concurrency counts only the slots that are not wide. If
+	// it is 0, the limit is concurrency, and if it is -1, there is none. From LevelConcurrency on.
 	CallLimit     int32 `protobuf:"varint,500,opt,name=call_limit,json=callLimit,proto3" json:"call_limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -47,6 +47,8 @@ type Environment struct {
 	// Concurrency is the most calls that this node runs at once, from the project's table or the node's
 	// flag. If it is 0, the code is never forked, and shares processes only as --call-cpus allows.
 	Concurrency int
+	// SkipManifest is set for a worker whose manifest is already known, and need not be parsed again.
+	SkipManifest bool
 	// Code identifies the processor's code until its next restart. Workers with the same value may be
 	// forked from one process. If it is empty, they are not.
 	Code string

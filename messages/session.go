@@ -28,4 +28,5 @@ type SlotState struct {
 	Call      []byte // of its first lease, if it has one
 	Attempt   uint32
 	Age       time.Duration // of its running attempt, or 0
+	Wide      bool          // this is one lease of a wide slot, which has a state for each
 }
