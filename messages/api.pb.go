@@ -12099,6 +12099,8 @@ type NetworkInfo struct {
 	BuildProblems []*BuildProblem `protobuf:"bytes,450,rep,name=build_problems,json=buildProblems,proto3" json:"build_problems,omitempty"`
 	// The servers of other networks that the responding node is in contact with.
 	ForeignServers []*ForeignServer `protobuf:"bytes,560,rep,name=foreign_servers,json=foreignServers,proto3" json:"foreign_servers,omitempty"`
+	// The servers that have reported damaged data within the last minute.
+	DamagedServers []*DamagedServer `protobuf:"bytes,570,rep,name=damaged_servers,json=damagedServers,proto3" json:"damaged_servers,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -12280,6 +12282,13 @@ func (x *NetworkInfo) GetForeignServers() []*ForeignServer {
 	return nil
 }
 
+func (x *NetworkInfo) GetDamagedServers() []*DamagedServer {
+	if x != nil {
+		return x.DamagedServers
+	}
+	return nil
+}
+
 // A server of another network that uses, or contacts, an address of this network.
 type ForeignServer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -12356,6 +12365,87 @@ func (x *ForeignServer) GetParked() bool {
 	return false
 }
 
+// A server whose data is damaged or has diverged, and has not been repaired yet.
+type DamagedServer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// What the server found, including the file if it is known.
+	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Whether the server has closed its stores. Otherwise it still votes.
+	Parked bool `protobuf:"varint,3,opt,name=parked,proto3" json:"parked,omitempty"`
+	// Why the server is not repaired automatically. Empty if that has not been checked yet.
+	Obstacle string `protobuf:"bytes,4,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	// What an operator can do, including the command.
+	Advice        string `protobuf:"bytes,5,opt,name=advice,proto3" json:"advice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DamagedServer) Reset() {
+	*x = DamagedServer{}
+	mi := &file_messages_api_proto_msgTypes[144]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DamagedServer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DamagedServer) ProtoMessage() {}
+
+func (x *DamagedServer) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[144]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
+func (*DamagedServer) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
+}
+
+func (x *DamagedServer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *DamagedServer) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *DamagedServer) GetParked() bool {
+	if x != nil {
+		return x.Parked
+	}
+	return false
+}
+
+func (x *DamagedServer) GetObstacle() string {
+	if x != nil {
+		return x.Obstacle
+	}
+	return ""
+}
+
+func (x *DamagedServer) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
 type GroupInfo struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The Raft group's number. Group 0 is the meta group.
@@ -12392,7 +12482,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12404,7 +12494,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12417,7 +12507,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -12535,7 +12625,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12547,7 +12637,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12560,7 +12650,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -12615,7 +12705,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12627,7 +12717,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12640,7 +12730,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Explanation) GetId() string {
@@ -12779,7 +12869,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12791,7 +12881,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12804,7 +12894,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -12866,7 +12956,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12878,7 +12968,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12891,7 +12981,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Notice) GetChannel() string {
@@ -13004,7 +13094,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13016,7 +13106,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13029,7 +13119,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -13056,7 +13146,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13068,7 +13158,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13081,7 +13171,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -13110,7 +13200,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13122,7 +13212,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13135,7 +13225,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -13181,7 +13271,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13193,7 +13283,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13206,7 +13296,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -13265,7 +13355,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13277,7 +13367,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13290,7 +13380,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -13333,7 +13423,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13345,7 +13435,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13358,7 +13448,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -13418,7 +13508,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13430,7 +13520,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13443,7 +13533,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -13480,7 +13570,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13492,7 +13582,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13505,7 +13595,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -13532,7 +13622,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13544,7 +13634,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13557,7 +13647,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -13584,7 +13674,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13596,7 +13686,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13609,7 +13699,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -13627,7 +13717,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13639,7 +13729,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13652,7 +13742,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 type ResumeRequest struct {
@@ -13663,7 +13753,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13675,7 +13765,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13688,7 +13778,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 type FinishUpgradeRequest struct {
@@ -13699,7 +13789,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13711,7 +13801,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13724,7 +13814,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 type LoginRequest struct {
@@ -13747,7 +13837,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13759,7 +13849,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13772,7 +13862,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -13825,7 +13915,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13837,7 +13927,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13850,7 +13940,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -13866,7 +13956,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13878,7 +13968,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13891,7 +13981,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -13921,7 +14011,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13933,7 +14023,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13946,7 +14036,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -13980,7 +14070,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13992,7 +14082,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14005,7 +14095,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Credential) GetToken() string {
@@ -14044,7 +14134,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14056,7 +14146,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14069,7 +14159,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 type Identity struct {
@@ -14096,7 +14186,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14108,7 +14198,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14121,7 +14211,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Identity) GetUser() string {
@@ -14194,7 +14284,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14206,7 +14296,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14219,7 +14309,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -14255,7 +14345,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14267,7 +14357,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14280,7 +14370,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -14327,7 +14417,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14339,7 +14429,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14352,7 +14442,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -14420,7 +14510,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14432,7 +14522,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14445,7 +14535,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -14509,7 +14599,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14521,7 +14611,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14534,7 +14624,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -14562,7 +14652,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14574,7 +14664,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14587,7 +14677,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -14616,7 +14706,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14628,7 +14718,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14641,7 +14731,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -14666,7 +14756,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14678,7 +14768,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14691,7 +14781,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -14716,7 +14806,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14728,7 +14818,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14741,7 +14831,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -14801,7 +14891,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14813,7 +14903,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14826,7 +14916,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -14870,7 +14960,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14882,7 +14972,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14895,7 +14985,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -14932,7 +15022,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14944,7 +15034,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14957,7 +15047,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -15013,7 +15103,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15025,7 +15115,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15038,7 +15128,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -15063,7 +15153,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15075,7 +15165,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15088,7 +15178,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 type RotateResponse struct {
@@ -15103,7 +15193,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15115,7 +15205,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15128,7 +15218,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -15155,7 +15245,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15167,7 +15257,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15180,7 +15270,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -15202,7 +15292,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15214,7 +15304,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15227,7 +15317,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -15256,7 +15346,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15268,7 +15358,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15281,7 +15371,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -15307,7 +15397,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15319,7 +15409,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15332,7 +15422,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -15354,7 +15444,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15366,7 +15456,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15379,7 +15469,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -15406,7 +15496,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15418,7 +15508,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15431,7 +15521,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -15463,7 +15553,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15475,7 +15565,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15488,7 +15578,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -15576,7 +15666,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15588,7 +15678,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15601,7 +15691,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -15736,7 +15826,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15748,7 +15838,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15761,7 +15851,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -15795,7 +15885,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15807,7 +15897,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15820,7 +15910,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -15859,7 +15949,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15871,7 +15961,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15884,7 +15974,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -15906,7 +15996,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15918,7 +16008,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15931,7 +16021,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -15991,7 +16081,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16003,7 +16093,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16016,7 +16106,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -16082,7 +16172,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16094,7 +16184,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16107,7 +16197,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -16144,7 +16234,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16156,7 +16246,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16169,7 +16259,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -16207,7 +16297,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16219,7 +16309,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16232,7 +16322,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -16283,7 +16373,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16295,7 +16385,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16308,7 +16398,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -16386,7 +16476,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16398,7 +16488,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16411,7 +16501,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -16479,7 +16569,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16491,7 +16581,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16504,7 +16594,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -16577,7 +16667,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16589,7 +16679,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16602,7 +16692,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -16638,7 +16728,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16650,7 +16740,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16663,7 +16753,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -16694,7 +16784,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16706,7 +16796,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16719,7 +16809,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -16751,7 +16841,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16763,7 +16853,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16776,7 +16866,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 type DescribeResponse struct {
@@ -16788,7 +16878,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16800,7 +16890,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16813,7 +16903,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -16835,7 +16925,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16847,7 +16937,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16860,7 +16950,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *TableInfo) GetName() string {
@@ -16899,7 +16989,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16911,7 +17001,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16924,7 +17014,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -16965,7 +17055,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16977,7 +17067,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16990,7 +17080,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -17013,7 +17103,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17025,7 +17115,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17038,7 +17128,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -17076,7 +17166,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17088,7 +17178,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17101,7 +17191,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -17147,7 +17237,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17159,7 +17249,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17172,7 +17262,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -17239,7 +17329,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17251,7 +17341,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17264,7 +17354,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 type ListFlowsResponse struct {
@@ -17278,7 +17368,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17290,7 +17380,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17303,7 +17393,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -17338,7 +17428,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17350,7 +17440,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17363,7 +17453,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -17414,7 +17504,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17426,7 +17516,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17439,7 +17529,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -17466,7 +17556,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17478,7 +17568,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17491,7 +17581,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -17511,7 +17601,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17523,7 +17613,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17536,7 +17626,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -17559,7 +17649,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17571,7 +17661,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17584,7 +17674,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Commit) GetHash() string {
@@ -17632,7 +17722,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17644,7 +17734,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17657,7 +17747,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -17698,7 +17788,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17710,7 +17800,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17723,7 +17813,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -17749,7 +17839,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17761,7 +17851,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17774,7 +17864,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -17815,7 +17905,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17827,7 +17917,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17840,7 +17930,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -17858,7 +17948,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17870,7 +17960,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17883,7 +17973,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 type ListRepositoriesResponse struct {
@@ -17896,7 +17986,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17908,7 +17998,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17921,7 +18011,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -17941,7 +18031,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17953,7 +18043,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17966,7 +18056,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -17984,7 +18074,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17996,7 +18086,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18009,7 +18099,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 type ListVersionsRequest struct {
@@ -18023,7 +18113,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18035,7 +18125,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18048,7 +18138,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -18075,7 +18165,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18087,7 +18177,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18100,7 +18190,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -18121,7 +18211,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18133,7 +18223,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18146,7 +18236,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -18177,7 +18267,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18189,7 +18279,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18202,7 +18292,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -18236,7 +18326,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18248,7 +18338,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18261,7 +18351,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -18281,7 +18371,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18293,7 +18383,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18306,7 +18396,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -18333,7 +18423,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18345,7 +18435,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18358,7 +18448,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -18399,7 +18489,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18411,7 +18501,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18424,7 +18514,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -18518,7 +18608,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18530,7 +18620,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18543,7 +18633,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *BlobShare) GetName() string {
@@ -19601,7 +19691,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x16\n" +
 	"\x06target\x18\x04 \x01(\tR\x06target\x12\x1a\n" +
 	"\bargument\x18\x05 \x01(\tR\bargument\"\x13\n" +
-	"\x11GetNetworkRequest\"\x81\x06\n" +
+	"\x11GetNetworkRequest\"\xc3\x06\n" +
 	"\vNetworkInfo\x12\x1d\n" +
 	"\n" +
 	"network_id\x18\x01 \x01(\tR\tnetworkId\x12\x12\n" +
@@ -19625,12 +19715,19 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06backup\x18\xf0\x01 \x01(\v2\x15.flow.v1.BackupStatusR\x06backup\x12,\n" +
 	"\x11outdated_versions\x18\x99\x03 \x03(\tR\x10outdatedVersions\x12=\n" +
 	"\x0ebuild_problems\x18\xc2\x03 \x03(\v2\x15.flow.v1.BuildProblemR\rbuildProblems\x12@\n" +
-	"\x0fforeign_servers\x18\xb0\x04 \x03(\v2\x16.flow.v1.ForeignServerR\x0eforeignServers\"p\n" +
+	"\x0fforeign_servers\x18\xb0\x04 \x03(\v2\x16.flow.v1.ForeignServerR\x0eforeignServers\x12@\n" +
+	"\x0fdamaged_servers\x18\xba\x04 \x03(\v2\x16.flow.v1.DamagedServerR\x0edamagedServers\"p\n" +
 	"\rForeignServer\x12\x19\n" +
 	"\bfound_by\x18\x01 \x01(\tR\afoundBy\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x16\n" +
-	"\x06parked\x18\x04 \x01(\bR\x06parked\"\xae\x03\n" +
+	"\x06parked\x18\x04 \x01(\bR\x06parked\"\x87\x01\n" +
+	"\rDamagedServer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06parked\x18\x03 \x01(\bR\x06parked\x12\x1a\n" +
+	"\bobstacle\x18\x04 \x01(\tR\bobstacle\x12\x16\n" +
+	"\x06advice\x18\x05 \x01(\tR\x06advice\"\xae\x03\n" +
 	"\tGroupInfo\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12\x16\n" +
@@ -20226,7 +20323,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 250)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 251)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -20373,158 +20470,159 @@ var file_messages_api_proto_goTypes = []any{
 	(*GetNetworkRequest)(nil),           // 142: flow.v1.GetNetworkRequest
 	(*NetworkInfo)(nil),                 // 143: flow.v1.NetworkInfo
 	(*ForeignServer)(nil),               // 144: flow.v1.ForeignServer
-	(*GroupInfo)(nil),                   // 145: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 146: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 147: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 148: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 149: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 150: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 151: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 152: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 153: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 154: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 155: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 156: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 157: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 158: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 159: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 160: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 161: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 162: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 163: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 164: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 165: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 166: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 167: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 168: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 169: flow.v1.Identity
-	(*CanRequest)(nil),                  // 170: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 171: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 172: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 173: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 174: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 175: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 176: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 177: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 178: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 179: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 180: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 181: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 182: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 183: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 184: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 185: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 186: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 187: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 188: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 189: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 190: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 191: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 192: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 193: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 194: flow.v1.History
-	(*GetRatesRequest)(nil),             // 195: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 196: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 197: flow.v1.Minute
-	(*ExportRequest)(nil),               // 198: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 199: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 200: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 201: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 202: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 203: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 204: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 205: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 206: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 207: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 208: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 209: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 210: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 211: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 212: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 213: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 214: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 215: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 216: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 217: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 218: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 219: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 220: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 221: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 222: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 223: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 224: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 225: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 226: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 227: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 228: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 229: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 230: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 231: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 232: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 233: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 234: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 235: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 236: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 237: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 238: flow.v1.BlobShare
-	nil,                                 // 239: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 240: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 241: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 242: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 243: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 244: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 245: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 246: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 247: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 248: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 249: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 250: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 251: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 252: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 253: flow.v1.RewindPlan
-	(*Turn)(nil),                        // 254: flow.v1.Turn
-	(*TurnInput)(nil),                   // 255: flow.v1.TurnInput
-	(*Code)(nil),                        // 256: flow.v1.Code
-	(FunctionKind)(0),                   // 257: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 258: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 259: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 260: flow.v1.Arrival
-	(*Failure)(nil),                     // 261: flow.v1.Failure
-	(*Event)(nil),                       // 262: flow.v1.Event
-	(*Arguments)(nil),                   // 263: flow.v1.Arguments
-	(*Awaited)(nil),                     // 264: flow.v1.Awaited
-	(*Progress)(nil),                    // 265: flow.v1.Progress
-	(*Object)(nil),                      // 266: flow.v1.Object
-	(Kind)(0),                           // 267: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 268: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 269: flow.v1.Processor
-	(*Function)(nil),                    // 270: flow.v1.Function
-	(*Point)(nil),                       // 271: flow.v1.Point
-	(*BackupStatus)(nil),                // 272: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 273: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 274: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 275: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 276: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 277: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 278: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 279: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 280: flow.v1.MapPage
+	(*DamagedServer)(nil),               // 145: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 146: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 147: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 148: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 149: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 150: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 151: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 152: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 153: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 154: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 155: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 156: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 157: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 158: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 159: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 160: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 161: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 162: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 163: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 164: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 165: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 166: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 167: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 168: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 169: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 170: flow.v1.Identity
+	(*CanRequest)(nil),                  // 171: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 172: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 173: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 174: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 175: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 176: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 177: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 178: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 179: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 180: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 181: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 182: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 183: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 184: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 185: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 186: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 187: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 188: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 189: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 190: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 191: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 192: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 193: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 194: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 195: flow.v1.History
+	(*GetRatesRequest)(nil),             // 196: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 197: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 198: flow.v1.Minute
+	(*ExportRequest)(nil),               // 199: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 200: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 201: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 202: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 203: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 204: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 205: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 206: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 207: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 208: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 209: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 210: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 211: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 212: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 213: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 214: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 215: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 216: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 217: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 218: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 219: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 220: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 221: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 222: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 223: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 224: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 225: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 226: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 227: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 228: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 229: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 230: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 231: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 232: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 233: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 234: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 235: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 236: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 237: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 238: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 239: flow.v1.BlobShare
+	nil,                                 // 240: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 241: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 242: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 243: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 244: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 245: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 246: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 247: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 248: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 249: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 250: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 251: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 252: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 253: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 254: flow.v1.RewindPlan
+	(*Turn)(nil),                        // 255: flow.v1.Turn
+	(*TurnInput)(nil),                   // 256: flow.v1.TurnInput
+	(*Code)(nil),                        // 257: flow.v1.Code
+	(FunctionKind)(0),                   // 258: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 259: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 260: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 261: flow.v1.Arrival
+	(*Failure)(nil),                     // 262: flow.v1.Failure
+	(*Event)(nil),                       // 263: flow.v1.Event
+	(*Arguments)(nil),                   // 264: flow.v1.Arguments
+	(*Awaited)(nil),                     // 265: flow.v1.Awaited
+	(*Progress)(nil),                    // 266: flow.v1.Progress
+	(*Object)(nil),                      // 267: flow.v1.Object
+	(Kind)(0),                           // 268: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 269: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 270: flow.v1.Processor
+	(*Function)(nil),                    // 271: flow.v1.Function
+	(*Point)(nil),                       // 272: flow.v1.Point
+	(*BackupStatus)(nil),                // 273: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 274: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 275: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 276: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 277: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 278: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 279: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 280: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 281: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	239, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	240, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	241, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	240, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	241, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	242, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
 	95,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	242, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	243, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
 	60,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	23,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	243, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	244, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	245, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	244, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	245, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	246, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	26,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	27,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	27,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -20534,72 +20632,72 @@ var file_messages_api_proto_depIdxs = []int32{
 	32,  // 20: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
 	35,  // 21: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
 	46,  // 22: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	251, // 23: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	252, // 23: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
 	43,  // 24: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
 	35,  // 25: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	47,  // 26: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	252, // 27: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	253, // 28: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	253, // 27: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	254, // 28: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
 	52,  // 29: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
 	95,  // 30: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	254, // 31: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	255, // 32: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	255, // 33: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	253, // 34: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	255, // 31: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	256, // 32: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	256, // 33: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	254, // 34: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
 	95,  // 35: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	256, // 36: flow.v1.Recording.code:type_name -> flow.v1.Code
-	254, // 37: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	254, // 38: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	256, // 39: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	257, // 36: flow.v1.Recording.code:type_name -> flow.v1.Code
+	255, // 37: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	255, // 38: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	257, // 39: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
 	57,  // 40: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	257, // 41: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	246, // 42: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	258, // 43: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	258, // 41: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	247, // 42: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	259, // 43: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
 	60,  // 44: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	258, // 45: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	259, // 45: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
 	60,  // 46: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
 	66,  // 47: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
 	61,  // 48: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
 	63,  // 49: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
 	68,  // 50: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	259, // 51: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	260, // 51: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
 	60,  // 52: flow.v1.SendResult.position:type_name -> flow.v1.Position
 	70,  // 53: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
 	72,  // 54: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
 	95,  // 55: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	259, // 56: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	260, // 56: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
 	75,  // 57: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
 	60,  // 58: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
 	61,  // 59: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
 	76,  // 60: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
 	95,  // 61: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	259, // 62: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	260, // 62: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
 	77,  // 63: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
 	79,  // 64: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	260, // 65: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	261, // 65: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
 	95,  // 66: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
 	60,  // 67: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
 	87,  // 68: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	259, // 69: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	260, // 69: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
 	92,  // 70: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
 	0,   // 71: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
 	94,  // 72: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	259, // 73: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	261, // 74: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	262, // 75: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	263, // 76: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	260, // 73: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	262, // 74: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	263, // 75: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	264, // 76: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
 	60,  // 77: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	264, // 78: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	265, // 79: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	257, // 80: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	258, // 81: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	265, // 78: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	266, // 79: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	258, // 80: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	259, // 81: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
 	98,  // 82: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
 	95,  // 83: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	247, // 84: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	248, // 84: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
 	103, // 85: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	259, // 86: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	260, // 86: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
 	106, // 87: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	259, // 88: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	260, // 88: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
 	60,  // 89: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
 	110, // 90: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
 	95,  // 91: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
@@ -20608,309 +20706,310 @@ var file_messages_api_proto_depIdxs = []int32{
 	61,  // 94: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
 	95,  // 95: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
 	95,  // 96: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	266, // 97: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	267, // 98: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	266, // 99: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	267, // 100: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	267, // 101: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	267, // 97: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	268, // 98: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	267, // 99: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	268, // 100: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	268, // 101: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
 	60,  // 102: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	266, // 103: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	267, // 103: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
 	60,  // 104: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	266, // 105: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	266, // 106: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	267, // 105: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	267, // 106: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
 	78,  // 107: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	268, // 108: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	269, // 108: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
 	122, // 109: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	267, // 110: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	268, // 110: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
 	60,  // 111: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	266, // 112: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	267, // 112: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
 	60,  // 113: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	269, // 114: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	270, // 115: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	270, // 114: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	271, // 115: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
 	128, // 116: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
 	136, // 117: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	248, // 118: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	249, // 118: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
 	139, // 119: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
 	141, // 120: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
 	140, // 121: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	147, // 122: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	148, // 122: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
 	79,  // 123: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	271, // 124: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	266, // 125: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	145, // 126: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	272, // 127: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	273, // 128: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	272, // 124: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	267, // 125: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	146, // 126: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	273, // 127: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	274, // 128: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
 	144, // 129: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	274, // 130: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	95,  // 131: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	152, // 132: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	153, // 133: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	156, // 134: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	156, // 135: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	95,  // 136: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	153, // 137: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	60,  // 138: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	179, // 139: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	180, // 140: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	180, // 141: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	267, // 142: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	275, // 143: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	191, // 144: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	192, // 145: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	249, // 146: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	197, // 147: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	211, // 148: flow.v1.History.rates:type_name -> flow.v1.Rates
-	200, // 149: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	60,  // 150: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	267, // 151: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	200, // 152: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	203, // 153: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	60,  // 154: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	267, // 155: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	204, // 156: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	209, // 157: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	210, // 158: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	250, // 159: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	214, // 160: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	217, // 161: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	276, // 162: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	221, // 163: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	277, // 164: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	278, // 165: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	279, // 166: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	233, // 167: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	235, // 168: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	271, // 169: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	238, // 170: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	238, // 171: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	238, // 172: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	61,  // 173: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	61,  // 174: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	63,  // 175: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	65,  // 176: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	69,  // 177: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	73,  // 178: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	76,  // 179: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	80,  // 180: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	81,  // 181: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	83,  // 182: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	109, // 183: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	112, // 184: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	115, // 185: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	84,  // 186: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	85,  // 187: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	88,  // 188: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	96,  // 189: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	212, // 190: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	99,  // 191: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	100, // 192: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	101, // 193: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	104, // 194: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	107, // 195: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	89,  // 196: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	90,  // 197: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	146, // 198: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	148, // 199: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	150, // 200: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	154, // 201: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 202: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	117, // 203: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	118, // 204: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	119, // 205: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	120, // 206: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	123, // 207: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	120, // 208: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	125, // 209: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	126, // 210: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	129, // 211: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	131, // 212: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	132, // 213: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	133, // 214: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	134, // 215: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	137, // 216: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	142, // 217: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	189, // 218: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	193, // 219: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	195, // 220: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	215, // 221: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	218, // 222: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	219, // 223: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	230, // 224: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	222, // 225: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	224, // 226: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	226, // 227: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	228, // 228: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	232, // 229: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	236, // 230: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	157, // 231: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	159, // 232: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	160, // 233: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	161, // 234: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	162, // 235: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	163, // 236: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	164, // 237: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	166, // 238: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	168, // 239: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	170, // 240: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	172, // 241: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	173, // 242: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	175, // 243: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	185, // 244: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	187, // 245: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	181, // 246: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	183, // 247: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	177, // 248: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 249: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 250: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 251: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 252: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 253: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 254: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 255: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 256: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	61,  // 257: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 258: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 259: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 260: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	33,  // 261: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	36,  // 262: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	37,  // 263: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	39,  // 264: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	40,  // 265: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	41,  // 266: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	44,  // 267: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	45,  // 268: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	48,  // 269: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	49,  // 270: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	50,  // 271: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	53,  // 272: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	55,  // 273: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	58,  // 274: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	24,  // 275: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 276: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	29,  // 277: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 278: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	205, // 279: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	207, // 280: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	198, // 281: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	201, // 282: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	201, // 283: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	95,  // 284: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	62,  // 285: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	64,  // 286: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	67,  // 287: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	71,  // 288: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	74,  // 289: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	77,  // 290: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	95,  // 291: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	82,  // 292: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	95,  // 293: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	111, // 294: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	114, // 295: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	116, // 296: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	95,  // 297: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	86,  // 298: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	93,  // 299: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	97,  // 300: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	213, // 301: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	98,  // 302: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	98,  // 303: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	102, // 304: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	105, // 305: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	108, // 306: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	92,  // 307: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	91,  // 308: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	147, // 309: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	149, // 310: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	151, // 311: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	155, // 312: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 313: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	121, // 314: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	121, // 315: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	121, // 316: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	121, // 317: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	124, // 318: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	121, // 319: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	121, // 320: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	127, // 321: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	130, // 322: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	136, // 323: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	136, // 324: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	136, // 325: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	135, // 326: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	138, // 327: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	143, // 328: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	190, // 329: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	194, // 330: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	196, // 331: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	216, // 332: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	121, // 333: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	220, // 334: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	231, // 335: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	223, // 336: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	225, // 337: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	227, // 338: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	229, // 339: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	136, // 340: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	237, // 341: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	158, // 342: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	121, // 343: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	121, // 344: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	121, // 345: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	121, // 346: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	167, // 347: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	165, // 348: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	167, // 349: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	169, // 350: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	171, // 351: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	167, // 352: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	174, // 353: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	176, // 354: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	186, // 355: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	188, // 356: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	182, // 357: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	184, // 358: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	178, // 359: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	62,  // 360: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	95,  // 361: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	95,  // 362: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	95,  // 363: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	62,  // 364: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 365: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 366: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 367: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 368: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 369: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 370: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 371: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	34,  // 372: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	35,  // 373: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	38,  // 374: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	46,  // 375: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	280, // 376: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	42,  // 377: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	46,  // 378: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	46,  // 379: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	52,  // 380: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	52,  // 381: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	51,  // 382: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	54,  // 383: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	56,  // 384: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	59,  // 385: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	25,  // 386: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	25,  // 387: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	30,  // 388: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 389: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	206, // 390: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	208, // 391: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	199, // 392: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	202, // 393: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	202, // 394: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	284, // [284:395] is the sub-list for method output_type
-	173, // [173:284] is the sub-list for method input_type
-	173, // [173:173] is the sub-list for extension type_name
-	173, // [173:173] is the sub-list for extension extendee
-	0,   // [0:173] is the sub-list for field type_name
+	145, // 130: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	275, // 131: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	95,  // 132: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	153, // 133: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	154, // 134: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	157, // 135: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	157, // 136: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	95,  // 137: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	154, // 138: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	60,  // 139: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	180, // 140: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	181, // 141: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	181, // 142: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	268, // 143: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	276, // 144: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	192, // 145: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	193, // 146: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	250, // 147: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	198, // 148: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	212, // 149: flow.v1.History.rates:type_name -> flow.v1.Rates
+	201, // 150: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	60,  // 151: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	268, // 152: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	201, // 153: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	204, // 154: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	60,  // 155: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	268, // 156: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	205, // 157: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	210, // 158: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	211, // 159: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	251, // 160: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	215, // 161: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	218, // 162: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	277, // 163: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	222, // 164: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	278, // 165: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	279, // 166: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	280, // 167: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	234, // 168: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	236, // 169: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	272, // 170: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	239, // 171: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	239, // 172: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	239, // 173: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	61,  // 174: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	61,  // 175: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	63,  // 176: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	65,  // 177: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	69,  // 178: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	73,  // 179: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	76,  // 180: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	80,  // 181: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	81,  // 182: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	83,  // 183: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	109, // 184: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	112, // 185: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	115, // 186: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	84,  // 187: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	85,  // 188: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	88,  // 189: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	96,  // 190: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	213, // 191: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	99,  // 192: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	100, // 193: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	101, // 194: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	104, // 195: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	107, // 196: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	89,  // 197: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	90,  // 198: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	147, // 199: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	149, // 200: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	151, // 201: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	155, // 202: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 203: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	117, // 204: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	118, // 205: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	119, // 206: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	120, // 207: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	123, // 208: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	120, // 209: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	125, // 210: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	126, // 211: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	129, // 212: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	131, // 213: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	132, // 214: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	133, // 215: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	134, // 216: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	137, // 217: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	142, // 218: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	190, // 219: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	194, // 220: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	196, // 221: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	216, // 222: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	219, // 223: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	220, // 224: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	231, // 225: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	223, // 226: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	225, // 227: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	227, // 228: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	229, // 229: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	233, // 230: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	237, // 231: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	158, // 232: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	160, // 233: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	161, // 234: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	162, // 235: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	163, // 236: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	164, // 237: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	165, // 238: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	167, // 239: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	169, // 240: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	171, // 241: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	173, // 242: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	174, // 243: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	176, // 244: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	186, // 245: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	188, // 246: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	182, // 247: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	184, // 248: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	178, // 249: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	15,  // 250: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	16,  // 251: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	16,  // 252: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	17,  // 253: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	17,  // 254: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	18,  // 255: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	10,  // 256: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	7,   // 257: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	61,  // 258: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	12,  // 259: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	3,   // 260: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	5,   // 261: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	33,  // 262: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	36,  // 263: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	37,  // 264: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	39,  // 265: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	40,  // 266: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	41,  // 267: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	44,  // 268: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	45,  // 269: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	48,  // 270: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	49,  // 271: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	50,  // 272: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	53,  // 273: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	55,  // 274: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	58,  // 275: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	24,  // 276: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	24,  // 277: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	29,  // 278: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	20,  // 279: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	206, // 280: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	208, // 281: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	199, // 282: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	202, // 283: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	202, // 284: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	95,  // 285: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	62,  // 286: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	64,  // 287: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	67,  // 288: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	71,  // 289: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	74,  // 290: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	77,  // 291: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	95,  // 292: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	82,  // 293: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	95,  // 294: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	111, // 295: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	114, // 296: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	116, // 297: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	95,  // 298: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	86,  // 299: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	93,  // 300: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	97,  // 301: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	214, // 302: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	98,  // 303: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	98,  // 304: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	102, // 305: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	105, // 306: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	108, // 307: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	92,  // 308: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	91,  // 309: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	148, // 310: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	150, // 311: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	152, // 312: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	156, // 313: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 314: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	121, // 315: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	121, // 316: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	121, // 317: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	121, // 318: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	124, // 319: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	121, // 320: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	121, // 321: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	127, // 322: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	130, // 323: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	136, // 324: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	136, // 325: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	136, // 326: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	135, // 327: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	138, // 328: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	143, // 329: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	191, // 330: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	195, // 331: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	197, // 332: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	217, // 333: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	121, // 334: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	221, // 335: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	232, // 336: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	224, // 337: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	226, // 338: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	228, // 339: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	230, // 340: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	136, // 341: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	238, // 342: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	159, // 343: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	121, // 344: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	121, // 345: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	121, // 346: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	121, // 347: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	168, // 348: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	166, // 349: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	168, // 350: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	170, // 351: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	172, // 352: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	168, // 353: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	175, // 354: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	177, // 355: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	187, // 356: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	189, // 357: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	183, // 358: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	185, // 359: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	179, // 360: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	62,  // 361: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	95,  // 362: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	95,  // 363: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	95,  // 364: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	62,  // 365: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	19,  // 366: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	11,  // 367: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	8,   // 368: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	8,   // 369: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	13,  // 370: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	4,   // 371: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	6,   // 372: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	34,  // 373: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	35,  // 374: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	38,  // 375: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	46,  // 376: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	281, // 377: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	42,  // 378: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	46,  // 379: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	46,  // 380: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	52,  // 381: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	52,  // 382: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	51,  // 383: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	54,  // 384: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	56,  // 385: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	59,  // 386: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	25,  // 387: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	25,  // 388: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	30,  // 389: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	21,  // 390: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	207, // 391: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	209, // 392: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	200, // 393: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	203, // 394: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	203, // 395: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	285, // [285:396] is the sub-list for method output_type
+	174, // [174:285] is the sub-list for method input_type
+	174, // [174:174] is the sub-list for extension type_name
+	174, // [174:174] is the sub-list for extension extendee
+	0,   // [0:174] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -20933,14 +21032,14 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[117].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[130].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[138].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[195].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[196].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   250,
+			NumMessages:   251,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

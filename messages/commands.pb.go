@@ -12051,6 +12051,121 @@ func (x *NodeLinks) GetUnreachableServers() []string {
 	return nil
 }
 
+// BeginRepair announces that a damaged server will rejoin under a new ID. The model also stores this
+// message, as the latest repair of a name.
+type BeginRepair struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`           // the old ID; empty in a stored repair that has ended
+	Successor     string                 `protobuf:"bytes,2,opt,name=successor,proto3" json:"successor,omitempty"` // the new ID
+	Manual        bool                   `protobuf:"varint,3,opt,name=manual,proto3" json:"manual,omitempty"`      // an operator asked for it, so other repairs do not prevent it
+	At            int64                  `protobuf:"varint,4,opt,name=at,proto3" json:"at,omitempty"`              // only in a stored repair: when it began, in microseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BeginRepair) Reset() {
+	*x = BeginRepair{}
+	mi := &file_messages_commands_proto_msgTypes[122]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BeginRepair) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BeginRepair) ProtoMessage() {}
+
+func (x *BeginRepair) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[122]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
+func (*BeginRepair) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+}
+
+func (x *BeginRepair) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *BeginRepair) GetSuccessor() string {
+	if x != nil {
+		return x.Successor
+	}
+	return ""
+}
+
+func (x *BeginRepair) GetManual() bool {
+	if x != nil {
+		return x.Manual
+	}
+	return false
+}
+
+func (x *BeginRepair) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+// EndRepair records that a server has finished or abandoned its repair.
+type EndRepair struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"` // the old or the new ID
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndRepair) Reset() {
+	*x = EndRepair{}
+	mi := &file_messages_commands_proto_msgTypes[123]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndRepair) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndRepair) ProtoMessage() {}
+
+func (x *EndRepair) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[123]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
+func (*EndRepair) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+}
+
+func (x *EndRepair) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
 // NodeRemove forgets a node that is down for good, and its replicas.
 type NodeRemove struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -12061,7 +12176,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12073,7 +12188,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12086,7 +12201,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -12105,7 +12220,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12117,7 +12232,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12130,7 +12245,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -12146,7 +12261,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12158,7 +12273,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12171,7 +12286,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Create) GetObject() *Object {
@@ -12217,7 +12332,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12229,7 +12344,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12242,7 +12357,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *By) GetUser() string {
@@ -12318,7 +12433,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12330,7 +12445,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12343,7 +12458,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Function) GetName() string {
@@ -12444,7 +12559,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12456,7 +12571,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12469,7 +12584,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Parameter) GetName() string {
@@ -12530,7 +12645,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12542,7 +12657,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12555,7 +12670,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Update) GetKind() Kind {
@@ -12663,7 +12778,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12675,7 +12790,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12688,7 +12803,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -12739,7 +12854,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12751,7 +12866,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12764,7 +12879,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -12799,7 +12914,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12811,7 +12926,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12824,7 +12939,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -12858,7 +12973,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12870,7 +12985,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12883,7 +12998,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -12949,7 +13064,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12961,7 +13076,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12974,7 +13089,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -13019,7 +13134,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13031,7 +13146,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13044,7 +13159,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -13086,7 +13201,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13098,7 +13213,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13111,7 +13226,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -13141,7 +13256,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13153,7 +13268,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13166,7 +13281,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -13209,7 +13324,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13221,7 +13336,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13234,7 +13349,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -13268,7 +13383,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13280,7 +13395,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13293,7 +13408,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -13313,7 +13428,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13325,7 +13440,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13338,7 +13453,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -13368,7 +13483,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13380,7 +13495,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13393,7 +13508,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -13428,7 +13543,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13440,7 +13555,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13453,7 +13568,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -13482,7 +13597,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13494,7 +13609,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13507,7 +13622,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -13535,7 +13650,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13547,7 +13662,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13560,7 +13675,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Point) GetX() int32 {
@@ -13592,7 +13707,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13604,7 +13719,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13617,7 +13732,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -13698,7 +13813,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13710,7 +13825,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13723,7 +13838,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Report) GetNode() string {
@@ -13788,7 +13903,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13800,7 +13915,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13813,7 +13928,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -13914,7 +14029,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13926,7 +14041,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13939,7 +14054,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -13988,7 +14103,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14000,7 +14115,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14013,7 +14128,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -14034,7 +14149,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14046,7 +14161,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14059,7 +14174,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -14079,7 +14194,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14091,7 +14206,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14104,7 +14219,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -14128,7 +14243,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14140,7 +14255,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14153,7 +14268,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Replica) GetNode() string {
@@ -14204,7 +14319,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14216,7 +14331,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14229,7 +14344,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -14286,7 +14401,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14298,7 +14413,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14311,7 +14426,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -14395,7 +14510,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14407,7 +14522,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14420,7 +14535,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Location) GetPath() string {
@@ -14473,7 +14588,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14485,7 +14600,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14498,7 +14613,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -14664,7 +14779,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14676,7 +14791,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14689,7 +14804,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -14709,7 +14824,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14721,7 +14836,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14734,7 +14849,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -14757,7 +14872,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14769,7 +14884,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14782,7 +14897,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -14832,7 +14947,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14844,7 +14959,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14857,7 +14972,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -14899,7 +15014,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14911,7 +15026,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14924,7 +15039,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -14952,7 +15067,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14964,7 +15079,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14977,7 +15092,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Completed) GetStale() bool {
@@ -15011,7 +15126,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15023,7 +15138,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15036,7 +15151,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -15070,7 +15185,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15082,7 +15197,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15095,7 +15210,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -15193,7 +15308,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15205,7 +15320,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15218,7 +15333,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Start) GetSession() string {
@@ -15494,7 +15609,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15506,7 +15621,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15519,7 +15634,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Abort) GetSession() string {
@@ -15568,7 +15683,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15580,7 +15695,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15593,7 +15708,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -15623,7 +15738,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15635,7 +15750,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15648,7 +15763,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -15680,7 +15795,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15692,7 +15807,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15705,7 +15820,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *MapInfo) GetName() string {
@@ -15752,7 +15867,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15764,7 +15879,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15777,7 +15892,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *MapRange) GetMap() string {
@@ -15842,7 +15957,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15854,7 +15969,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15867,7 +15982,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -15894,7 +16009,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15906,7 +16021,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15919,7 +16034,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -15939,7 +16054,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15951,7 +16066,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15964,7 +16079,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -15984,7 +16099,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15996,7 +16111,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16009,7 +16124,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -16028,7 +16143,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16040,7 +16155,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16053,7 +16168,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -16066,7 +16181,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16078,7 +16193,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16091,7 +16206,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -16117,7 +16232,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16129,7 +16244,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16142,7 +16257,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -16193,7 +16308,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16205,7 +16320,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16218,7 +16333,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *AppSocket) GetName() string {
@@ -16252,7 +16367,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16264,7 +16379,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16277,7 +16392,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -16321,7 +16436,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16333,7 +16448,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16346,7 +16461,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -16395,7 +16510,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16407,7 +16522,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16420,7 +16535,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -16497,7 +16612,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16509,7 +16624,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16522,7 +16637,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -16551,7 +16666,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16563,7 +16678,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16576,7 +16691,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -16596,7 +16711,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16608,7 +16723,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16621,7 +16736,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -16644,7 +16759,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16656,7 +16771,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16669,7 +16784,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -16712,7 +16827,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16724,7 +16839,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16737,7 +16852,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -17846,7 +17961,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tNodeLinks\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04boot\x18\x02 \x01(\x04R\x04boot\x12/\n" +
-	"\x13unreachable_servers\x18\x03 \x03(\tR\x12unreachableServers:\r\x8a\xb5\x18\t\b\x92\x01\x10\x02\x18\x00 \x01\".\n" +
+	"\x13unreachable_servers\x18\x03 \x03(\tR\x12unreachableServers:\r\x8a\xb5\x18\t\b\x92\x01\x10\x02\x18\x00 \x01\"v\n" +
+	"\vBeginRepair\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1c\n" +
+	"\tsuccessor\x18\x02 \x01(\tR\tsuccessor\x12\x16\n" +
+	"\x06manual\x18\x03 \x01(\bR\x06manual\x12\x0e\n" +
+	"\x02at\x18\x04 \x01(\x03R\x02at:\r\x8a\xb5\x18\t\b\xc3\x01\x10\x02\x18\x00 \x01\".\n" +
+	"\tEndRepair\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node:\r\x8a\xb5\x18\t\b\xc4\x01\x10\x02\x18\x00 \x01\".\n" +
 	"\n" +
 	"NodeRemove\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node:\f\x8a\xb5\x18\b\bg\x10\x02\x18\x00 \x01\"\x1a\n" +
@@ -18320,7 +18442,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 187)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 189)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -18455,83 +18577,85 @@ var file_messages_commands_proto_goTypes = []any{
 	(*NodeUp)(nil),              // 130: flow.v1.NodeUp
 	(*NodeDown)(nil),            // 131: flow.v1.NodeDown
 	(*NodeLinks)(nil),           // 132: flow.v1.NodeLinks
-	(*NodeRemove)(nil),          // 133: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 134: flow.v1.Rebalance
-	(*Create)(nil),              // 135: flow.v1.Create
-	(*By)(nil),                  // 136: flow.v1.By
-	(*Function)(nil),            // 137: flow.v1.Function
-	(*Parameter)(nil),           // 138: flow.v1.Parameter
-	(*Update)(nil),              // 139: flow.v1.Update
-	(*Delete)(nil),              // 140: flow.v1.Delete
-	(*StoreCommit)(nil),         // 141: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 142: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 143: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 144: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 145: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 146: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 147: flow.v1.Rollback
-	(*DecideCanary)(nil),        // 148: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 149: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 150: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 151: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 152: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 153: flow.v1.SocketPlace
-	(*Point)(nil),               // 154: flow.v1.Point
-	(*ModelChange)(nil),         // 155: flow.v1.ModelChange
-	(*Report)(nil),              // 156: flow.v1.Report
-	(*DeploymentReport)(nil),    // 157: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 158: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 159: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 160: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 161: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 162: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 163: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 164: flow.v1.ErrorInfo
-	(*Location)(nil),            // 165: flow.v1.Location
-	(*Reply)(nil),               // 166: flow.v1.Reply
-	(*Replies)(nil),             // 167: flow.v1.Replies
-	(*ChunkPut)(nil),            // 168: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 169: flow.v1.Enqueued
-	(*Changed)(nil),             // 170: flow.v1.Changed
-	(*Deliveries)(nil),          // 171: flow.v1.Deliveries
-	(*Completed)(nil),           // 172: flow.v1.Completed
-	(*CallReply)(nil),           // 173: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 174: flow.v1.DeadLetter
-	(*Start)(nil),               // 175: flow.v1.Start
-	(*Abort)(nil),               // 176: flow.v1.Abort
-	(*MapWrites)(nil),           // 177: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 178: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 179: flow.v1.MapInfo
-	(*MapRange)(nil),            // 180: flow.v1.MapRange
-	(*MapPage)(nil),             // 181: flow.v1.MapPage
-	(*Notified)(nil),            // 182: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 183: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 184: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 185: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 186: flow.v1.Ended
-	(*Manifest)(nil),            // 187: flow.v1.Manifest
-	(*AppSocket)(nil),           // 188: flow.v1.AppSocket
-	(*Progress)(nil),            // 189: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 190: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 191: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 192: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 193: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 194: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 195: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 196: flow.v1.LeaseBlobs
-	nil,                         // 197: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 198: flow.v1.FunctionKind
-	(*Code)(nil),                // 199: flow.v1.Code
-	(*ExternalCode)(nil),        // 200: flow.v1.ExternalCode
-	(*Object)(nil),              // 201: flow.v1.Object
-	(*Setting)(nil),             // 202: flow.v1.Setting
-	(*Webhook)(nil),             // 203: flow.v1.Webhook
-	(ArgumentKind)(0),           // 204: flow.v1.ArgumentKind
-	(Kind)(0),                   // 205: flow.v1.Kind
-	(*StoredCommit)(nil),        // 206: flow.v1.StoredCommit
-	(*Socket)(nil),              // 207: flow.v1.Socket
-	(*BuildProblem)(nil),        // 208: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 209: flow.v1.BackupStatus
+	(*BeginRepair)(nil),         // 133: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 134: flow.v1.EndRepair
+	(*NodeRemove)(nil),          // 135: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 136: flow.v1.Rebalance
+	(*Create)(nil),              // 137: flow.v1.Create
+	(*By)(nil),                  // 138: flow.v1.By
+	(*Function)(nil),            // 139: flow.v1.Function
+	(*Parameter)(nil),           // 140: flow.v1.Parameter
+	(*Update)(nil),              // 141: flow.v1.Update
+	(*Delete)(nil),              // 142: flow.v1.Delete
+	(*StoreCommit)(nil),         // 143: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 144: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 145: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 146: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 147: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 148: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 149: flow.v1.Rollback
+	(*DecideCanary)(nil),        // 150: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 151: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 152: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 153: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 154: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 155: flow.v1.SocketPlace
+	(*Point)(nil),               // 156: flow.v1.Point
+	(*ModelChange)(nil),         // 157: flow.v1.ModelChange
+	(*Report)(nil),              // 158: flow.v1.Report
+	(*DeploymentReport)(nil),    // 159: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 160: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 161: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 162: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 163: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 164: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 165: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 166: flow.v1.ErrorInfo
+	(*Location)(nil),            // 167: flow.v1.Location
+	(*Reply)(nil),               // 168: flow.v1.Reply
+	(*Replies)(nil),             // 169: flow.v1.Replies
+	(*ChunkPut)(nil),            // 170: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 171: flow.v1.Enqueued
+	(*Changed)(nil),             // 172: flow.v1.Changed
+	(*Deliveries)(nil),          // 173: flow.v1.Deliveries
+	(*Completed)(nil),           // 174: flow.v1.Completed
+	(*CallReply)(nil),           // 175: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 176: flow.v1.DeadLetter
+	(*Start)(nil),               // 177: flow.v1.Start
+	(*Abort)(nil),               // 178: flow.v1.Abort
+	(*MapWrites)(nil),           // 179: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 180: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 181: flow.v1.MapInfo
+	(*MapRange)(nil),            // 182: flow.v1.MapRange
+	(*MapPage)(nil),             // 183: flow.v1.MapPage
+	(*Notified)(nil),            // 184: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 185: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 186: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 187: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 188: flow.v1.Ended
+	(*Manifest)(nil),            // 189: flow.v1.Manifest
+	(*AppSocket)(nil),           // 190: flow.v1.AppSocket
+	(*Progress)(nil),            // 191: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 192: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 193: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 194: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 195: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 196: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 197: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 198: flow.v1.LeaseBlobs
+	nil,                         // 199: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 200: flow.v1.FunctionKind
+	(*Code)(nil),                // 201: flow.v1.Code
+	(*ExternalCode)(nil),        // 202: flow.v1.ExternalCode
+	(*Object)(nil),              // 203: flow.v1.Object
+	(*Setting)(nil),             // 204: flow.v1.Setting
+	(*Webhook)(nil),             // 205: flow.v1.Webhook
+	(ArgumentKind)(0),           // 206: flow.v1.ArgumentKind
+	(Kind)(0),                   // 207: flow.v1.Kind
+	(*StoredCommit)(nil),        // 208: flow.v1.StoredCommit
+	(*Socket)(nil),              // 209: flow.v1.Socket
+	(*BuildProblem)(nil),        // 210: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 211: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	12,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -18545,8 +18669,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	21,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	39,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	198, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	189, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	200, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	191, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	20,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	20,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	19,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -18591,17 +18715,17 @@ var file_messages_commands_proto_depIdxs = []int32{
 	13,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	12,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
 	102, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	189, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	191, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	58,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	199, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	201, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	66,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	199, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	201, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	84,  // 62: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	85,  // 63: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	138, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	140, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	83,  // 65: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	71,  // 66: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	198, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	200, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	98,  // 68: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	71,  // 69: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	73,  // 70: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -18612,7 +18736,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	79,  // 75: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
 	76,  // 76: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
 	75,  // 77: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	164, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	166, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
 	88,  // 79: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
 	91,  // 80: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	23,  // 81: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
@@ -18622,7 +18746,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	96,  // 85: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
 	106, // 86: flow.v1.Changes.requests:type_name -> flow.v1.Request
 	105, // 87: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	177, // 88: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	179, // 88: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
 	21,  // 89: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
 	11,  // 90: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
 	104, // 91: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
@@ -18644,97 +18768,97 @@ var file_messages_commands_proto_depIdxs = []int32{
 	110, // 107: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
 	110, // 108: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
 	112, // 109: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	198, // 110: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	200, // 110: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
 	113, // 111: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
 	23,  // 112: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
 	123, // 113: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	136, // 114: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	138, // 114: flow.v1.BeginErasure.by:type_name -> flow.v1.By
 	129, // 115: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	197, // 116: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	200, // 117: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	199, // 116: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	202, // 117: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
 	129, // 118: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	201, // 119: flow.v1.Create.object:type_name -> flow.v1.Object
-	137, // 120: flow.v1.Create.functions:type_name -> flow.v1.Function
-	188, // 121: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	136, // 122: flow.v1.Create.by:type_name -> flow.v1.By
-	138, // 123: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	198, // 124: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	202, // 125: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	203, // 126: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	204, // 127: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	205, // 128: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	201, // 129: flow.v1.Update.object:type_name -> flow.v1.Object
-	137, // 130: flow.v1.Update.functions:type_name -> flow.v1.Function
-	188, // 131: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	136, // 132: flow.v1.Update.by:type_name -> flow.v1.By
-	146, // 133: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	205, // 134: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	136, // 135: flow.v1.Delete.by:type_name -> flow.v1.By
-	206, // 136: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	136, // 137: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	136, // 138: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	136, // 139: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	205, // 140: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	136, // 141: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	164, // 142: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	207, // 143: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	207, // 144: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	146, // 145: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	136, // 146: flow.v1.Rollback.by:type_name -> flow.v1.By
-	150, // 147: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	155, // 148: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	136, // 149: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	153, // 150: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	154, // 151: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	135, // 152: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	139, // 153: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	140, // 154: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	157, // 155: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	201, // 156: flow.v1.Report.workers:type_name -> flow.v1.Object
-	187, // 157: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	208, // 158: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	187, // 159: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	162, // 160: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	209, // 161: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	162, // 162: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	203, // 119: flow.v1.Create.object:type_name -> flow.v1.Object
+	139, // 120: flow.v1.Create.functions:type_name -> flow.v1.Function
+	190, // 121: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	138, // 122: flow.v1.Create.by:type_name -> flow.v1.By
+	140, // 123: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	200, // 124: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	204, // 125: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	205, // 126: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	206, // 127: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	207, // 128: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	203, // 129: flow.v1.Update.object:type_name -> flow.v1.Object
+	139, // 130: flow.v1.Update.functions:type_name -> flow.v1.Function
+	190, // 131: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	138, // 132: flow.v1.Update.by:type_name -> flow.v1.By
+	148, // 133: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	207, // 134: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	138, // 135: flow.v1.Delete.by:type_name -> flow.v1.By
+	208, // 136: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	138, // 137: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	138, // 138: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	138, // 139: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	207, // 140: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	138, // 141: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	166, // 142: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	209, // 143: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	209, // 144: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	148, // 145: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	138, // 146: flow.v1.Rollback.by:type_name -> flow.v1.By
+	152, // 147: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	157, // 148: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	138, // 149: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	155, // 150: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	156, // 151: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	137, // 152: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	141, // 153: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	142, // 154: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	159, // 155: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	203, // 156: flow.v1.Report.workers:type_name -> flow.v1.Object
+	189, // 157: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	210, // 158: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	189, // 159: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	164, // 160: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	211, // 161: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	164, // 162: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
 	9,   // 163: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	165, // 164: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	164, // 165: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	169, // 166: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	170, // 167: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	172, // 168: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	173, // 169: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	167, // 170: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	168, // 171: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	167, // 164: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	166, // 165: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	171, // 166: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	172, // 167: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	174, // 168: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	175, // 169: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	169, // 170: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	170, // 171: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
 	82,  // 172: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	192, // 173: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	166, // 174: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	194, // 173: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	168, // 174: flow.v1.Replies.replies:type_name -> flow.v1.Reply
 	0,   // 175: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	201, // 176: flow.v1.Changed.object:type_name -> flow.v1.Object
-	171, // 177: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	201, // 178: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	203, // 176: flow.v1.Changed.object:type_name -> flow.v1.Object
+	173, // 177: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	203, // 178: flow.v1.Changed.objects:type_name -> flow.v1.Object
 	0,   // 179: flow.v1.Completed.state:type_name -> flow.v1.CallState
 	15,  // 180: flow.v1.CallReply.call:type_name -> flow.v1.Call
 	117, // 181: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
 	15,  // 182: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
 	11,  // 183: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
 	10,  // 184: flow.v1.Start.again:type_name -> flow.v1.Again
-	199, // 185: flow.v1.Start.code:type_name -> flow.v1.Code
-	198, // 186: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	201, // 185: flow.v1.Start.code:type_name -> flow.v1.Code
+	200, // 186: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
 	111, // 187: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	179, // 188: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	178, // 189: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	178, // 190: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	181, // 188: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	180, // 189: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	180, // 190: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
 	72,  // 191: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
 	15,  // 192: flow.v1.Ended.call:type_name -> flow.v1.Call
-	137, // 193: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	188, // 194: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	207, // 195: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	190, // 196: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	190, // 197: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	191, // 198: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	191, // 199: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	191, // 200: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	139, // 193: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	190, // 194: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	209, // 195: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	192, // 196: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	192, // 197: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	193, // 198: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	193, // 199: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	193, // 200: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
 	201, // [201:201] is the sub-list for method output_type
 	201, // [201:201] is the sub-list for method input_type
 	201, // [201:201] is the sub-list for extension type_name
@@ -18762,12 +18886,12 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[95].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[144].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[146].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[155].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[157].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -18784,7 +18908,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   187,
+			NumMessages:   189,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

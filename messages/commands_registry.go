@@ -102,6 +102,8 @@ const (
 	CommandRequestPurge        CommandType = 192
 	CommandRecordPurge         CommandType = 193
 	CommandRecordErasureBackup CommandType = 194
+	CommandBeginRepair         CommandType = 195
+	CommandEndRepair           CommandType = 196
 	CommandDeliver             CommandType = 200
 	CommandDelivered           CommandType = 201
 )
@@ -203,6 +205,8 @@ var commands = [...]description{
 	CommandRequestPurge:        {make: func() proto.Message { return new(RequestPurge) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandRecordPurge:         {make: func() proto.Message { return new(RecordPurge) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandRecordErasureBackup: {make: func() proto.Message { return new(RecordErasureBackup) }, group: CommandGroup_META, brings: false, repeatable: true},
+	CommandBeginRepair:         {make: func() proto.Message { return new(BeginRepair) }, group: CommandGroup_META, brings: false, repeatable: true},
+	CommandEndRepair:           {make: func() proto.Message { return new(EndRepair) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandDeliver:             {make: func() proto.Message { return new(Deliver) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 	CommandDelivered:           {make: func() proto.Message { return new(Delivered) }, group: CommandGroup_EVERY, brings: false, repeatable: true},
 }
@@ -402,6 +406,10 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandRecordPurge, true
 	case *RecordErasureBackup:
 		return CommandRecordErasureBackup, true
+	case *BeginRepair:
+		return CommandBeginRepair, true
+	case *EndRepair:
+		return CommandEndRepair, true
 	case *Deliver:
 		return CommandDeliver, true
 	case *Delivered:

@@ -41,6 +41,7 @@ var (
 	deniedCommands  = strings.Fields(`
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
 		AnswerSocket Ask Undelivered
+		BeginRepair EndRepair
 		EraseCalls EraseActor EraseRemains BeginErasure FinishErasure RequestPurge RecordPurge RecordErasureBackup
 		Backfill ChangeSchedule FireSchedules TransferSchedules
 		Answer ApplyChanges Arrive BeginStep Bind Cancel ConfigureKey ConfigureProcessor ConfigureQueue

@@ -1682,6 +1682,7 @@ export interface NetworkInfo {
   outdatedVersions?: string[];
   buildProblems?: BuildProblem[];
   foreignServers?: ForeignServer[];
+  damagedServers?: DamagedServer[];
 }
 
 export interface GroupInfo {
@@ -1722,6 +1723,7 @@ export interface BuildProblem {
   node?: string;
   failed?: boolean;
   message?: string;
+  unforked?: boolean;
 }
 
 export interface ForeignServer {
@@ -1729,6 +1731,14 @@ export interface ForeignServer {
   address?: string;
   node?: string;
   parked?: boolean;
+}
+
+export interface DamagedServer {
+  name?: string;
+  reason?: string;
+  parked?: boolean;
+  obstacle?: string;
+  advice?: string;
 }
 
 export interface ListSlotsRequest {
@@ -1766,6 +1776,7 @@ export interface SlotInfo {
   lacksMemory?: boolean;
   lacksResource?: string;
   resources?: Record<string, number>;
+  running?: number;
 }
 
 export interface GetHistoryRequest {
