@@ -32,10 +32,10 @@ func (p *Process) addPrinted(d *Done, first sent, fresh bool) {
 	p.logged.add(first, own, len(d.Log)-own)
 }
 
-// sharesOutput reports whether the standard output and error of a Go worker may be those of another
-// call. Go's runner cannot capture them, and custom loggers write there.
+// sharesOutput reports whether the standard output and error of a Go worker or a pooled one may be
+// those of another call. Go's runner cannot capture them, and custom loggers write there.
 func (p *Process) sharesOutput() bool {
-	if !p.together || p.language != messages.Go {
+	if !p.together || p.language != messages.Go && !p.pooled {
 		return false
 	}
 	p.mu.Lock()

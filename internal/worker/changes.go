@@ -230,8 +230,7 @@ func (d *dialogue) Appended(call messages.CallID, attempt uint32) {
 	defer d.mu.Unlock()
 	for _, s := range d.sent {
 		if s.call == call && s.attempt == attempt && s.begun {
-			frame := append(binary.BigEndian.AppendUint32(nil, 1+8), frameAppended)
-			d.notify(binary.BigEndian.AppendUint64(frame, s.seq))
+			d.notify(seqFrame(frameAppended, s.seq))
 			return
 		}
 	}

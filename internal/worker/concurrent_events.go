@@ -19,13 +19,17 @@ type (
 		of     sent
 		blocks bool // the wait blocks all other calls
 	}
-	goes struct{ of sent }
+	goes       struct{ of sent }
+	resumed    struct{} // the process has skipped all recalled calls, so it starts calls again
+	responsive struct{} // its event loop has responded to an overdue frame
 )
 
-func (alone) event() {}
-func (said) event()  {}
-func (waits) event() {}
-func (goes) event()  {}
+func (alone) event()      {}
+func (said) event()       {}
+func (waits) event()      {}
+func (goes) event()       {}
+func (resumed) event()    {}
+func (responsive) event() {}
 
 func (d *dialogue) concurrentEvent(kind byte, body []byte) (Event, error) {
 	seq := binary.BigEndian.Uint64(body)
@@ -52,16 +56,19 @@ func (d *dialogue) concurrentEvent(kind byte, body []byte) (Event, error) {
 	}
 }
 
-// abort returns the frame that cancels one concurrent call, or nil if it is not running.
-func (d *dialogue) abort(call messages.CallID, attempt uint32) (frame []byte) {
+// abort cancels one concurrent call, if it is running.
+func (d *dialogue) abort(seq uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for i := range d.sent {
-		if s := &d.sent[i]; s.call == call && s.attempt == attempt && s.begun {
-			s.aborted = true
-			frame = append(binary.BigEndian.AppendUint32(nil, 1+8), frameCancel)
-			return binary.BigEndian.AppendUint64(frame, s.seq)
-		}
+	if i := d.place(seq); i >= 0 && d.sent[i].begun {
+		d.sent[i].aborted = true
+		d.notify(seqFrame(frameCancel, seq))
 	}
-	return nil
+}
+
+// nextSeq returns the sequence number that the next call will get.
+func (d *dialogue) nextSeq() uint64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.next
 }

@@ -2,11 +2,13 @@ package worker
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"io"
 	"os"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -25,6 +27,7 @@ type dialogue struct {
 	marks     marks
 	completes func(d *Done, of sent, fresh bool) // adds to an answer what did not come with it; fresh: it is the first of those read together
 	together  bool                               // works run side by side, and are answered as they end
+	pooled    bool                               // with together: the environment has Sharing.Processes
 	fewMarks  bool                               // marks cost the worker system calls, which a work that stays spares it
 	deadlines bool                               // call frames include the time limit
 
@@ -37,6 +40,7 @@ type dialogue struct {
 	next   uint64 // sequence number of the next work
 	sent   []sent // works without an answer, oldest first
 	taken  int    // of them, those that were taken back
+	holes  int    // the entries of sent that are only placeholders
 	over   bool   // takes no more works
 	reason string // why it was ended; empty: it was not
 	inputs inputs
@@ -56,6 +60,7 @@ type sent struct {
 	begun    bool
 	stays    bool // it cannot be taken back
 	recalled bool // it will not begin, and nobody waits for it
+	removed  bool // it only holds the place of an answered work, and is never the first
 	aborted  bool // of those side by side: it was told to end
 
 	changes  *messages.Changes  // from its changes frame
@@ -88,7 +93,10 @@ func (d *dialogue) Send(works ...Work) error {
 	if d.fewMarks && len(works) > 0 && len(d.sent) == 0 && d.next > 0 {
 		works[0].stays = true // the worker has answered all before, so this waits neither for a call nor for the import
 	}
-	room := min(len(works), MaxSent-(len(d.sent)-d.taken))
+	room := len(works)
+	if !d.pooled {
+		room = min(room, MaxSent-(len(d.sent)-d.holes-d.taken))
+	}
 	for i := range works[:room] {
 		if err := d.inputs.add(&works[i]); err != nil {
 			d.over, d.reason = true, "was terminated: cannot create the file of an input blob: "+err.Error()
@@ -207,6 +215,10 @@ func (d *dialogue) event(kind byte, body []byte, loaded bool) (Event, error) {
 		return nil, d.readMap(body)
 	case frameAppend:
 		return d.appendEvent(body)
+	case frameAlive:
+		return responsive{}, nil
+	case frameOutput:
+		return SharedOutput{Text: body}, nil
 	case frameLend:
 		return Lends{}, nil
 	case frameWant:
@@ -241,19 +253,26 @@ func (d *dialogue) place(seq uint64) int {
 		}
 		return 0
 	}
-	return slices.IndexFunc(d.sent, func(s sent) bool { return s.seq == seq })
+	i, found := sort.Find(len(d.sent), func(i int) int { return cmp.Compare(seq, d.sent[i].seq) })
+	if !found || d.sent[i].removed {
+		return -1
+	}
+	return i
 }
 
 // remove takes out a work that was answered.
 func (d *dialogue) remove(i int) (answered sent) {
 	answered = d.sent[i]
 	d.inputs.remove(answered.inputs)
-	if i == 0 {
-		d.sent[0] = sent{} // it may refer to large values
+	d.sent[i] = sent{seq: answered.seq, removed: true} // moving the others would be slow with thousands
+	d.holes++
+	for len(d.sent) > 0 && d.sent[0].removed {
 		d.sent = d.sent[1:]
-		return answered
+		d.holes--
 	}
-	d.sent = slices.Delete(d.sent, i, i+1)
+	if d.holes > len(d.sent)/2 {
+		d.sent, d.holes = slices.DeleteFunc(d.sent, func(s sent) bool { return s.removed }), 0
+	}
 	return answered
 }
 
@@ -268,7 +287,9 @@ func (d *dialogue) left(seq uint64) (Event, error) {
 	}
 	first := d.remove(i)
 	if first.recalled {
-		d.taken--
+		if d.taken--; d.taken == 0 && d.pooled {
+			return resumed{}, nil
+		}
 		return nil, nil
 	}
 	return &Done{Call: first.call, Attempt: first.attempt, Outcome: messages.Outcome_RELEASED}, nil

@@ -31,6 +31,8 @@ const (
 
 	frameAppended byte = 5 // to the worker: an append frame is committed; its sequence number
 
+	frameOverdue byte = 6 // to a pooled worker: a cancelled call has outlasted its grace period; its sequence number
+
 	frameReady  byte = 1 // from the worker: the module is imported; for an app, its manifest as JSON
 	frameBegun  byte = 2 // sequence number
 	frameResult byte = 3 // how a call ended that gave a result and nothing else
@@ -54,6 +56,9 @@ const (
 
 	frameBlob      byte = 16 // blobHeader, and a chunk of a new blob
 	frameArtifacts byte = 17 // sequence number, and a JSON object of handles
+
+	frameAlive  byte = 18 // from a pooled worker's event loop: the response to frameOverdue, with its sequence number
+	frameOutput byte = 19 // from a pooled worker: output that belongs to no running call
 
 	frameReadMap byte = 20 // from the worker: sequence number, and a range of a stored map as JSON
 	frameMapPage byte = 20 // to the worker: sequence number, and the entries of that range as JSON
@@ -80,6 +85,7 @@ type hello struct {
 	MaxResult    int      `json:"max_result"`
 	MaxTraceback int      `json:"max_traceback"`
 	Together     bool     `json:"together,omitempty"`  // calls of coroutines run side by side
+	Pooled       bool     `json:"pooled,omitempty"`    // with Together: all calls do, and none starts while the worker computes
 	Relay        string   `json:"relay,omitempty"`     // the Unix socket of a test process that runs fakes
 	Checked      bool     `json:"checked,omitempty"`   // replay every turn immediately, and forbid blocking I/O in turns
 	LogMarks     bool     `json:"log_marks,omitempty"` // mark log records as messages.SplitLog expects
@@ -237,6 +243,11 @@ func appendString(b []byte, text string) []byte {
 	return append(b[:begin], quoted...)
 }
 
+// seqFrame returns a frame whose body is a sequence number.
+func seqFrame(kind byte, seq uint64) []byte {
+	return binary.BigEndian.AppendUint64([]byte{0, 0, 0, 1 + 8, kind}, seq)
+}
+
 // readFrame reads one frame. The body is the caller's to keep. io.EOF means
 // that the stream ended between frames.
 func readFrame(r *bufio.Reader) (kind byte, body []byte, err error) {
@@ -271,8 +282,10 @@ func readFrameHeader(r *bufio.Reader) (kind byte, bodySize int, err error) {
 		fits = size <= 1+maxManifestText
 	case frameLend, frameWant:
 		fits = size == 1
-	case frameBegun, frameLeft, frameAlone, frameGoes:
+	case frameBegun, frameLeft, frameAlone, frameGoes, frameAlive:
 		fits = size == 1+8
+	case frameOutput:
+		fits = true
 	case frameWaits:
 		fits = size == 1+8+1
 	case frameSaid:

@@ -4,6 +4,7 @@ package worker
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -12,7 +13,8 @@ import (
 )
 
 // Lane is a virtual worker that runs one call at a time. Coroutines run in a process that it shares
-// with other lanes. Other functions run in its own process.
+// with other lanes. Other functions run in its own process, unless Sharing.Processes is set. In that
+// case, one goroutine delivers the events of all lanes of the pool, so a receiver must not block.
 type Lane struct {
 	loops  *loops
 	events func(...Event)
@@ -23,7 +25,9 @@ type Lane struct {
 	on       *loop      // has the first call in the queue
 	begun    bool       // that call has started
 	lends    bool       // that call is waiting for another
-	sent     uint64     // the sequence number with which it was sent
+	overdue  bool       // that call was cancelled, and has outlasted its grace period
+	sent     uint64     // identifies its dispatch within the pool
+	seq      uint64     // its sequence number in the process
 	said     callOutput // its output
 	own      *Process
 	ownEnded int64 // calls that its own process has completed
@@ -34,6 +38,10 @@ type Lane struct {
 	reason   string
 	untold   []Event
 	emitting bool
+
+	in               *laneQueue
+	previous, next   *Lane
+	queuedAt, sentAt time.Time // of the first call; set only with a dispatcher
 }
 
 // emit delivers events in order on another goroutine, because the receiver may call back into the
@@ -43,6 +51,13 @@ func (l *Lane) emit(some ...Event) {
 		return
 	}
 	l.emitting = true
+	if o := l.loops; o.pooled != nil {
+		if o.untold = append(o.untold, l); !o.delivering {
+			o.delivering = true
+			go o.deliver()
+		}
+		return
+	}
 	go func() {
 		l.loops.mu.Lock()
 		defer l.loops.mu.Unlock()
@@ -56,6 +71,30 @@ func (l *Lane) emit(some ...Event) {
 		l.emitting = false
 	}()
 }
+
+// deliver delivers the events of all lanes, so that a call needs no goroutine of its own.
+func (o *loops) deliver() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	var events [][]Event
+	for len(o.untold) > 0 {
+		lanes := o.untold
+		o.untold, events = nil, slices.Grow(events[:0], len(lanes))
+		for _, l := range lanes {
+			events = append(events, l.untold)
+			l.untold, l.emitting = nil, false
+		}
+		o.mu.Unlock()
+		for i, l := range lanes {
+			l.events(events[i]...)
+		}
+		o.mu.Lock()
+	}
+	o.delivering = false
+}
+
+// isWaiting reports whether the lane's first call waits for a loop.
+func (l *Lane) isWaiting() bool { return l.in != nil && l.on == nil }
 
 // Send queues calls on the lane, in order.
 func (l *Lane) Send(works ...Work) error {
@@ -73,7 +112,7 @@ func (l *Lane) Send(works ...Work) error {
 // advance dispatches the next calls: one to a shared loop, or a consecutive run to the lane's own
 // process.
 func (l *Lane) advance() {
-	if l.over || l.on != nil || l.starting || slices.Contains(l.loops.waiting, l) {
+	if l.over || l.on != nil || l.starting || l.isWaiting() {
 		return
 	}
 	end := l.apart
@@ -90,7 +129,10 @@ func (l *Lane) advance() {
 			l.own.Kill()
 		}
 	case end == 0 && len(l.queue) > 0:
-		l.loops.waiting = append(l.loops.waiting, l)
+		if l.loops.pooled != nil {
+			l.queuedAt = time.Now()
+		}
+		l.loops.queueOf(l).pushBack(l)
 	}
 }
 
@@ -151,7 +193,11 @@ func (l *Lane) begins(e Begun) {
 }
 
 func (l *Lane) done(e *Done) {
-	l.queue = l.queue[1:]
+	if l.queue[0] = (Work{}); len(l.queue) == 1 {
+		l.queue = l.queue[:0] // the next call reuses the memory
+	} else {
+		l.queue = l.queue[1:]
+	}
 	delete(l.loops.suspects, e.Call)
 	l.emit(e)
 	l.proceed()
@@ -186,7 +232,9 @@ func (l *Lane) recall() (works int) {
 		kept -= l.own.Recall()
 		l.apart = kept
 	}
-	l.loops.waiting = slices.DeleteFunc(l.loops.waiting, func(other *Lane) bool { return other == l })
+	if l.isWaiting() {
+		l.dequeue()
+	}
 	works = len(l.queue) - kept
 	clear(l.queue[kept:])
 	l.queue = l.queue[:kept]
@@ -194,7 +242,7 @@ func (l *Lane) recall() (works int) {
 }
 
 // Terminate interrupts the running call like SIGTERM, and stops the lane. If the call outlasts the
-// grace period, its process is killed.
+// grace period, its process is killed. With Sharing.Processes, that waits for the process's other calls.
 func (l *Lane) Terminate(grace time.Duration) { l.stop("was stopped", grace) }
 
 // Kill is like Terminate, with a minimal grace period.
@@ -216,7 +264,11 @@ func (l *Lane) stop(reason string, grace time.Duration) {
 	} else if l.own != nil {
 		l.own.Kill()
 	}
-	l.abort(max(grace, patience/2))
+	if l.loops.pooled != nil {
+		l.abort(cmp.Or(grace, patience))
+	} else {
+		l.abort(max(grace, patience/2))
+	}
 	l.finish()
 	l.loops.serve()
 }
@@ -227,17 +279,17 @@ func (l *Lane) abort(grace time.Duration) {
 	if p == nil || p.Process == nil {
 		return
 	}
-	if frame := p.Process.abort(l.queue[0].Call, l.queue[0].Attempt); frame != nil {
-		p.pipe.frame(frame)
-	}
+	p.Process.abort(l.seq)
 	sent := l.sent
 	time.AfterFunc(grace, func() {
 		l.loops.mu.Lock()
 		defer l.loops.mu.Unlock()
-		if l.on == p && l.sent == sent && p.killedFor == nil {
-			p.killedFor = l
-			p.draining = true
-			p.Process.Kill()
+		switch d := l.loops.pooled; {
+		case l.on != p || l.sent != sent:
+		case d != nil:
+			d.markOverdue(l)
+		default:
+			p.killFor(l)
 		}
 	})
 }
@@ -255,7 +307,9 @@ func (l *Lane) end(e Exited) {
 		return
 	}
 	l.over, l.ended = true, true
-	l.loops.waiting = slices.DeleteFunc(l.loops.waiting, func(other *Lane) bool { return other == l })
+	if l.isWaiting() {
+		l.dequeue()
+	}
 	if l.own != nil {
 		l.own.Kill()
 	}
@@ -276,8 +330,10 @@ func (l *Lane) Resume() {
 func (l *Lane) Appended(call messages.CallID, attempt uint32) {
 	l.loops.mu.Lock()
 	defer l.loops.mu.Unlock()
-	if p := l.process(); p != nil {
-		p.Appended(call, attempt)
+	if l.on != nil && l.begun && l.queue[0].Call == call && l.queue[0].Attempt == attempt {
+		l.on.notify(seqFrame(frameAppended, l.seq))
+	} else if l.own != nil {
+		l.own.Appended(call, attempt)
 	}
 }
 

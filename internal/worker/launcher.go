@@ -69,7 +69,10 @@ type Launcher struct {
 	closed   bool
 	shutdown time.Time // when the node interrupts running calls; zero until it is stopping
 	running  map[*Process]struct{}
-	loops    map[string]*loops // by the code that they run
+
+	poolsMu sync.Mutex        // guards the remaining fields; mu is held while a process starts, which Join must not wait for
+	loops   map[string]*loops // by the code that they run
+	noJoins bool              // it is closed
 }
 
 // New makes a launcher. Processes that an earlier run left in Dir are ended,
@@ -261,6 +264,9 @@ func (l *Launcher) forget(p *Process) {
 
 // Close stops all workers and returns when no process of theirs is left.
 func (l *Launcher) Close() error {
+	l.poolsMu.Lock()
+	l.noJoins = true
+	l.poolsMu.Unlock()
 	l.mu.Lock()
 	l.closed = true
 	var running []*Process

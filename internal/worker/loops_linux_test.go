@@ -11,14 +11,14 @@ import (
 func group(t *testing.T) (*loops, lane) {
 	env := module(t, "async def f(): pass")
 	env.Sharing = &messages.Sharing{Code: t.Name(), Calls: 1}
-	o := &loops{launcher: launcher(t, Limits{}), env: env, apart: map[string]bool{}, suspects: map[messages.CallID]bool{}}
+	o := newLoops(launcher(t, Limits{}), env)
 	l := lane{t: t, events: make(chan Event, 10)}
 	l.Lane = &Lane{loops: o, ready: true, events: func(some ...Event) {
 		for _, e := range some {
 			l.events <- e
 		}
 	}}
-	o.lanes = []*Lane{l.Lane}
+	o.lanes[l.Lane] = struct{}{}
 	return o, l
 }
 
@@ -60,7 +60,8 @@ func TestFailedExtraProcessBacksOff(t *testing.T) {
 	runs := &loop{of: o, ready: true, runs: map[running]*Lane{{}: {}}}
 	fails := &loop{of: o, runs: map[running]*Lane{}}
 	pending := &Lane{loops: o, ready: true, events: l.Lane.events, queue: []Work{work("f", "f")}}
-	o.all, o.waiting = []*loop{runs, fails}, []*Lane{pending}
+	o.all = []*loop{runs, fails}
+	o.waiting.pushBack(pending)
 	fails.handleEvents([]Event{Exited{Reason: "exit status 70"}})
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -4,6 +4,7 @@ package worker
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,20 +22,26 @@ const idleTimeout = 2 * time.Second
 // Callers get a Lane, which sends one call at a time to a loop with free capacity.
 type loops struct {
 	launcher *Launcher
-	env      messages.Environment // in a sole pool, mu guards it
+	env      messages.Environment // mu guards it
 	sole     bool
+	pooled   *dispatcher // nil without Sharing.Processes
 
 	mu       sync.Mutex // guards the remaining fields, the loops and the lanes
 	all      []*loop
-	lanes    []*Lane
-	waiting  []*Lane                  // lanes with a call for a loop, oldest first
+	lanes    map[*Lane]struct{}
+	unready  map[*Lane]struct{}       // the lanes that have not emitted Ready
+	waiting  laneQueue                // lanes with a call for any loop, oldest first
 	apart    map[string]bool          // functions that are not coroutines, and would block a loop
-	suspects map[messages.CallID]bool // calls that shared a process when it died
+	suspects map[messages.CallID]bool // without a dispatcher, the calls that shared a process when it died
 	sends    uint64
 	paused   bool   // starting processes is paused
 	gone     bool   // removed from the launcher
 	alive    int    // processes that have not exited
-	manifest string // of the latest process, on an external node
+	manifest string // of the latest process, on an external node or with a dispatcher
+
+	flushing   bool    // a goroutine will send the loops' outboxes
+	delivering bool    // a goroutine is delivering events
+	untold     []*Lane // with a dispatcher, the lanes that have events
 }
 
 // loop is one process of the pool.
@@ -42,13 +49,26 @@ type loop struct {
 	*Process  // nil while it is being started
 	of        *loops
 	runs      map[running]*Lane
+	pending   laneQueue // the lanes in runs whose calls have not started, in the order of sending
+	outbox    []Work    // the last of those calls, which have not been written yet
+	lending   int       // the calls that are waiting for others
 	ready     bool
 	blocker   *Lane // its call blocks the others
 	draining  bool  // it accepts no more calls
 	stale     bool  // in a sole pool, it is replaced as soon as it is idle
-	calls     int64 // calls sent
+	calls     int64 // calls sent, except recalled ones
 	ended     int64 // calls completed
 	killedFor *Lane // the lane whose stuck call got the process killed
+	idle      *time.Timer
+	sample    cpuSample
+
+	// Only a dispatcher uses the remaining fields.
+	window    int
+	stalled   bool        // it has not reached its recalled calls yet
+	homed     laneQueue   // the lanes that wait for this process
+	group     *crashGroup // if set, it takes only that group's calls
+	overdue   int         // the cancelled calls that have outlasted their grace period
+	responses int         // to overdue frames
 }
 
 // running identifies a call in a loop.
@@ -61,6 +81,9 @@ var coroutine = regexp.MustCompile(`(?m)^\s*async\s+def\s`)
 
 // Shares reports whether an environment's calls may run concurrently in one process.
 func Shares(env messages.Environment) bool {
+	if env.Sharing != nil && env.Sharing.Processes > 0 {
+		return env.Shell == "" && (env.Language == messages.Python || env.Language == messages.NodeJS || env.Language == messages.Go)
+	}
 	if env.Sharing == nil || env.Sharing.Calls < 2 {
 		return false
 	}
@@ -81,9 +104,9 @@ func Shares(env messages.Environment) bool {
 
 // Join returns a worker that shares a process with other workers for the same code.
 func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Lane, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.closed {
+	l.poolsMu.Lock()
+	defer l.poolsMu.Unlock()
+	if l.noJoins {
 		return nil, messages.Errorf(messages.Unavailable, "start worker", env.Module, "the node is stopping")
 	}
 	key := env.Sharing.Code
@@ -92,7 +115,7 @@ func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Lane,
 	}
 	o := l.loops[key]
 	if o == nil {
-		o = &loops{launcher: l, env: env, sole: l.isSole(env), apart: map[string]bool{}, suspects: map[messages.CallID]bool{}}
+		o = newLoops(l, env)
 		l.loops[key] = o
 	}
 	o.mu.Lock()
@@ -101,26 +124,38 @@ func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Lane,
 		o.reconfigure(env)
 	}
 	lane := &Lane{loops: o, events: events}
-	o.lanes = append(o.lanes, lane)
+	o.lanes[lane], o.unready[lane] = struct{}{}, struct{}{}
 	o.serve()
 	return lane, nil
 }
 
+func newLoops(l *Launcher, env messages.Environment) *loops {
+	o := &loops{launcher: l, env: env, sole: l.isSole(env), lanes: map[*Lane]struct{}{}, unready: map[*Lane]struct{}{},
+		apart: map[string]bool{}, suspects: map[messages.CallID]bool{}}
+	if env.Sharing.Processes > 0 {
+		o.pooled = newDispatcher(o)
+	}
+	return o
+}
+
 // serve dispatches waiting calls to loops, and starts more loops if needed.
 func (o *loops) serve() {
-	for _, l := range o.lanes {
-		if !l.ready && o.isReady() {
+	if len(o.unready) > 0 && o.isReady() {
+		for l := range o.unready {
 			l.ready = true
 			l.emit(Ready{Manifest: o.manifest})
 		}
+		o.unready = map[*Lane]struct{}{} // iterating over a cleared map takes as long as before
 	}
-	for len(o.waiting) > 0 {
-		at := slices.IndexFunc(o.all, func(p *loop) bool { return p.takes() && p.hasRoom(o.waiting[0]) })
+	if o.pooled != nil {
+		o.pooled.assign()
+		return
+	}
+	for next := o.waiting.first; next != nil; next = o.waiting.first {
+		at := slices.IndexFunc(o.all, func(p *loop) bool { return p.takes() && p.hasRoom(next) })
 		if at < 0 {
 			break
 		}
-		next := o.waiting[0]
-		o.waiting = o.waiting[1:]
 		o.all[at].run(next)
 	}
 	room := 0
@@ -129,20 +164,30 @@ func (o *loops) serve() {
 			room += o.env.Sharing.Calls
 		}
 	}
-	if !o.paused && !(o.sole && o.alive > 0) && (len(o.waiting) > room || len(o.lanes) > 0 && len(o.all) == 0) {
+	if !o.paused && !(o.sole && o.alive > 0) && (o.waiting.length > room || len(o.lanes) > 0 && len(o.all) == 0) {
 		o.start()
 	}
+}
+
+// queueOf returns the queue in which a lane's first call waits.
+func (o *loops) queueOf(l *Lane) *laneQueue {
+	if o.pooled != nil {
+		return o.pooled.queueOf(l)
+	}
+	return &o.waiting
 }
 
 func (o *loops) isReady() bool {
 	return slices.ContainsFunc(o.all, func(p *loop) bool { return p.ready })
 }
 
-func (p *loop) takes() bool { return p.ready && p.blocker == nil && !p.draining }
+func (p *loop) takes() bool {
+	return p.ready && p.blocker == nil && !p.draining && p.overdue == 0 && (p.of.sole || !p.isWorn())
+}
 
 // start starts a process in the background, so that the holder of mu does not wait.
-func (o *loops) start() {
-	p := &loop{of: o, runs: map[running]*Lane{}}
+func (o *loops) start() *loop {
+	p := &loop{of: o, runs: map[running]*Lane{}, window: firstWindow}
 	o.all = append(o.all, p)
 	o.alive++
 	env := o.env
@@ -165,24 +210,67 @@ func (o *loops) start() {
 			p.close()
 		}
 	}()
+	return p
 }
 
 // run sends a lane's first call to the loop.
 func (p *loop) run(l *Lane) {
-	w := l.queue[0]
-	p.of.sends++
-	l.on, l.begun, l.lends, l.sent, l.said = p, false, false, p.of.sends, callOutput{}
+	o, w := p.of, &l.queue[0]
+	o.sends++
+	l.dequeue()
+	l.on, l.begun, l.lends, l.sent, l.said = p, false, false, o.sends, callOutput{}
 	p.runs[running{w.Call, w.Attempt}] = l
+	p.pending.pushBack(l)
+	p.outbox = append(p.outbox, *w)
 	p.calls++
-	most := p.of.env.Sharing.MaxCalls
-	if worn := most > 0 && p.calls >= most; p.of.sole {
-		p.stale = p.stale || worn
-	} else {
-		p.draining = worn
+	p.stale = p.stale || o.sole && p.isWorn()
+	if o.pooled != nil {
+		l.sentAt = time.Now()
 	}
-	if err := p.Send(w); err != nil { // it has just exited, and Exited follows
-		p.draining = true
+	switch {
+	case o.pooled == nil || len(p.runs) == 1:
+		p.flush()
+	case !o.flushing: // the calls that arrive until the goroutine runs share one write
+		o.flushing = true
+		go func() {
+			o.mu.Lock()
+			defer o.mu.Unlock()
+			o.flushing = false
+			for _, p := range o.all {
+				p.flush()
+			}
+		}()
 	}
+}
+
+// flush writes the calls in the outbox.
+func (p *loop) flush() {
+	if len(p.outbox) == 0 {
+		return
+	}
+	l := p.pending.last
+	for range len(p.outbox) - 1 {
+		l = l.previous
+	}
+	for works := p.outbox; len(works) > 0; {
+		seq := p.nextSeq()
+		err := p.Send(works...)
+		for end := p.nextSeq(); seq < end; seq++ {
+			l.seq, l, works = seq, l.next, works[1:]
+		}
+		if errors.Is(err, messages.Exhausted) { // no process would accept it
+			failed, w := l, &works[0]
+			l, works = l.next, works[1:]
+			p.release(running{w.Call, w.Attempt})
+			failed.done(&Done{Call: w.Call, Attempt: w.Attempt, Outcome: messages.Outcome_BAD_RESULT, Failure: &messages.Failure{Type: "too_large", Message: err.Error()}})
+		} else if err != nil { // it has just exited, and Exited follows
+			p.draining = true
+			p.requeue(len(works))
+			break
+		}
+	}
+	clear(p.outbox)
+	p.outbox = p.outbox[:0]
 }
 
 // handleEvents handles the process's events.
@@ -193,22 +281,34 @@ func (p *loop) handleEvents(some []Event) {
 	for _, e := range some {
 		switch e := e.(type) {
 		case Ready:
-			if p.ready = true; o.launcher.config.External != nil {
+			if p.ready = true; o.launcher.config.External != nil || o.pooled != nil {
 				o.manifest = e.Manifest
 			}
-		case Begun:
-			p.runs[running{e.Call, e.Attempt}].begins(e)
-		case *Done:
-			p.ended++
-			e.Process, e.Number = p.PID(), p.ended
-			p.release(running{e.Call, e.Attempt}).done(e)
-		case Append:
-			p.runs[running{e.Call, e.Attempt}].emit(e)
-		case SharedOutput:
-			for _, l := range p.runs { // any lane can report it
-				l.emit(e)
-				break
+			if d := o.pooled; d != nil {
+				d.lastReady, d.backlogged = time.Now(), time.Time{}
 			}
+		case Begun:
+			l := p.runs[running{e.Call, e.Attempt}]
+			if l.dequeue(); o.pooled != nil {
+				p.started(l, time.Now())
+			}
+			l.begins(e)
+		case *Done:
+			p.completed(e)
+		case Append:
+			if l := p.runs[running{e.Call, e.Attempt}]; !l.overdue {
+				l.emit(e)
+			} else if e.Unstage != nil {
+				e.Unstage()
+			}
+		case SharedOutput:
+			if p.echo != nil {
+				p.echo.direct(e.Text)
+			} else {
+				o.report(e)
+			}
+		case Stray:
+			o.report(e)
 		case alone:
 			l := p.release(running{e.of.call, e.of.attempt})
 			o.apart[l.queue[0].Function] = true
@@ -220,14 +320,48 @@ func (p *loop) handleEvents(some []Event) {
 		case goes:
 			l := p.runs[running{e.of.call, e.of.attempt}]
 			p.unblock(l)
-			l.lends = false
+			p.setLends(l, false)
 			l.emit(Wants{})
+		case resumed:
+			p.stalled = false
+		case responsive:
+			p.responses++
 		case Exited:
 			p.exited(e)
 		}
 	}
+	p.killIfStuck()
 	p.stopIfIdle()
 	o.serve()
+}
+
+// completed passes a response to its lane.
+func (p *loop) completed(e *Done) {
+	d, l := p.of.pooled, p.release(running{e.Call, e.Attempt})
+	if d != nil && !l.begun && !l.over { // it was recalled just as it was about to start
+		p.calls--
+		d.queueOf(l).pushFront(l)
+		return
+	}
+	if l.overdue {
+		refuse(e)
+	}
+	if d != nil && e.Miss == 0 {
+		d.forget(e.Call)
+	}
+	p.ended++
+	e.Process, e.Number = p.PID(), p.ended
+	l.done(e)
+}
+
+// report emits an event that belongs to no call. Any lane can report it.
+func (o *loops) report(e Event) {
+	for l := range o.lanes {
+		if l.ready {
+			l.emit(e)
+			return
+		}
+	}
 }
 
 // markWaiting records that a call is waiting for another. It is called again when the wait starts or
@@ -238,9 +372,18 @@ func (p *loop) markWaiting(l *Lane, blocks bool) {
 		p.recallPending()
 	}
 	if !l.lends {
-		l.lends = true
+		p.setLends(l, true)
 		l.emit(Lends{})
 	}
+}
+
+func (p *loop) setLends(l *Lane, lends bool) {
+	if lends && !l.lends {
+		p.lending++
+	} else if l.lends && !lends {
+		p.lending--
+	}
+	l.lends = lends
 }
 
 // unblock records that a lane's call has stopped blocking the loop. Another call may still block it.
@@ -255,46 +398,75 @@ func (p *loop) release(r running) *Lane {
 	l := p.runs[r]
 	delete(p.runs, r)
 	p.unblock(l)
+	p.setLends(l, false)
+	if l.overdue {
+		p.overdue--
+	}
+	l.dequeue()
 	l.on = nil
 	return l
 }
 
-// recallPending recalls calls that have not started, since they would wait a long time.
-func (p *loop) recallPending() {
-	var late []*Lane
-	for _, l := range p.runs {
-		if !l.begun {
-			late = append(late, l)
+// recallPending recalls calls that have not started, since they would wait a long time. It returns
+// their number.
+func (p *loop) recallPending() int {
+	p.flush()
+	n := min(p.Recall(), p.pending.length)
+	p.requeue(n)
+	p.stalled = p.stalled || n > 0 && p.pooled
+	return n
+}
+
+// requeue returns the last n pending calls to the front of their queues.
+func (p *loop) requeue(n int) {
+	for range n {
+		w := &p.pending.last.queue[0]
+		p.calls--
+		if l := p.release(running{w.Call, w.Attempt}); l.over {
+			l.finish()
+		} else {
+			p.of.queueOf(l).pushFront(l)
 		}
 	}
-	slices.SortFunc(late, func(a, b *Lane) int { return int(a.sent) - int(b.sent) })
-	n := min(p.Recall(), len(late))
-	late = late[len(late)-n:]
-	for _, l := range late {
-		p.release(running{l.queue[0].Call, l.queue[0].Attempt})
-	}
-	p.of.waiting = append(late, p.of.waiting...)
 }
 
 // stopIfIdle stops an idle process: immediately if it accepts no more calls, or later if the others
 // suffice.
 func (p *loop) stopIfIdle() {
+	o := p.of
 	if len(p.runs) > 0 || !p.ready {
 		return
 	}
-	if p.draining || p.stale {
+	if g := p.group; p.draining || p.stale || p.isWorn() || g != nil && !o.sole && (g.process != p || g.members == 0 && g.waiting.length == 0) {
 		p.close()
 		return
 	}
-	if calls := p.calls; len(p.of.all) > 1 {
-		time.AfterFunc(idleTimeout, func() {
-			p.of.mu.Lock()
-			defer p.of.mu.Unlock()
-			if p.calls == calls && len(p.runs) == 0 && len(p.of.all) > 1 {
+	timeout := p.idleTimeout()
+	switch {
+	case timeout == 0:
+	case p.idle != nil:
+		p.idle.Reset(timeout)
+	default:
+		p.idle = time.AfterFunc(timeout, func() {
+			o.mu.Lock()
+			defer o.mu.Unlock()
+			if len(p.runs) == 0 && p.ready && p.idleTimeout() > 0 {
 				p.close()
+				o.serve()
 			}
 		})
 	}
+}
+
+// idleTimeout returns how long the process may stay idle, or 0 if there is no limit.
+func (p *loop) idleTimeout() time.Duration {
+	if d := p.of.pooled; d != nil {
+		return d.idleTimeout(p)
+	}
+	if len(p.of.all) > 1 {
+		return idleTimeout
+	}
+	return 0
 }
 
 func (p *loop) close() {
@@ -305,50 +477,59 @@ func (p *loop) close() {
 func (p *loop) leave() {
 	p.draining, p.ready = true, false
 	p.of.all = slices.DeleteFunc(p.of.all, func(other *loop) bool { return other == p })
+	if d := p.of.pooled; d != nil {
+		d.evict(p.homed.last)
+		d.detach(p)
+	}
 }
 
-// exited handles the calls of a process that has exited. If several were running, the culprit is
-// unknown. None is blamed, and each gets its own process on its next attempt.
+// exited handles the calls of a process that has exited.
 func (p *loop) exited(e Exited) {
 	o, loaded := p.of, p.ready || p.draining
-	unused := p.ready && p.calls == 0 // if it also was not stopped, it exited on its own
+	unused := p.ready && p.calls == int64(p.pending.length) // if it also was not stopped, it exited on its own
 	p.leave()
 	o.alive--
-	begun := 0
+	p.outbox = nil
+	p.requeue(p.pending.length)
+	var begun []*Lane
 	for _, l := range p.runs {
-		if l.begun {
-			begun++
-		}
-	}
-	for r, l := range p.runs {
-		l.on = nil
-		if !l.begun && !l.over {
-			o.waiting = append(o.waiting, l)
-			continue
-		}
-		gone := Exited{Reason: e.Reason, Tail: e.Tail, Log: l.said.log(o.launcher.config.Limits.Log), Loaded: true, Unfinished: e.Unfinished}
-		if p.killedFor != nil && p.killedFor != l {
-			gone.Reason, gone.Spared = "was terminated because another call in the same process did not stop in time", true
-		} else if p.killedFor == nil && begun > 1 {
-			gone.Spared, o.suspects[r.call] = true, true
-		}
-		l.end(gone)
+		l.on, begun = nil, append(begun, l)
 	}
 	clear(p.runs)
+	if o.pooled != nil {
+		o.pooled.lost(p, begun, e)
+	} else {
+		p.lost(begun, e)
+	}
 	if unused || !loaded && o.isReady() {
 		o.pause()
 	}
 	if loaded {
 		return
 	}
-	for _, l := range slices.Clone(o.lanes) { // fail the waiting lanes, since another process would not start either
-		if !l.ready || slices.Contains(o.waiting, l) && !o.isReady() {
+	for l := range o.lanes { // fail the waiting lanes, since another process would not start either
+		if !l.ready || l.isWaiting() && !o.isReady() {
 			e.Spared = l.ready
 			l.end(e)
 		}
 	}
 	if len(o.lanes) > 0 { // idle lanes would start the next process immediately
 		o.pause()
+	}
+}
+
+// lost ends the lanes whose calls had started. If there are several, the culprit is unknown. None is
+// blamed, and each gets its own process on its next attempt.
+func (p *loop) lost(begun []*Lane, e Exited) {
+	o := p.of
+	for _, l := range begun {
+		gone := Exited{Reason: e.Reason, Tail: e.Tail, Log: l.said.log(o.launcher.config.Limits.Log), Loaded: true, Unfinished: e.Unfinished}
+		if p.killedFor != nil && p.killedFor != l {
+			gone.Reason, gone.Spared = reasonInnocent, true
+		} else if p.killedFor == nil && len(begun) > 1 {
+			gone.Spared, o.suspects[l.queue[0].Call] = true, true
+		}
+		l.end(gone)
 	}
 }
 
@@ -368,13 +549,14 @@ func (o *loops) pause() {
 
 // left removes a lane. After the last one, the processes exit unless another lane joins soon.
 func (o *loops) left(l *Lane) {
-	o.lanes = slices.DeleteFunc(o.lanes, func(other *Lane) bool { return other == l })
+	delete(o.lanes, l)
+	delete(o.unready, l)
 	if len(o.lanes) > 0 || o.sole {
 		return
 	}
 	time.AfterFunc(idleTimeout, func() {
-		o.launcher.mu.Lock()
-		defer o.launcher.mu.Unlock()
+		o.launcher.poolsMu.Lock()
+		defer o.launcher.poolsMu.Unlock()
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		if len(o.lanes) > 0 || o.launcher.loops[o.env.Sharing.Code] != o {

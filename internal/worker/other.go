@@ -43,6 +43,9 @@ type loops struct{}
 // Shares says that nothing runs side by side here.
 func Shares(messages.Environment) bool { return false }
 
+// Shared returns no processes.
+func (l *Launcher) Shared(string) []SharedProcess { return nil }
+
 // Join is never called.
 func (l *Launcher) Join(env messages.Environment, events func(...Event)) (*Process, error) {
 	return l.Start(context.Background(), env, events)

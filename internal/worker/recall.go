@@ -27,7 +27,7 @@ const visible = 100 * time.Microsecond
 func (d *dialogue) Recall() (works int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if n := len(d.sent); n == 0 || d.sent[n-1].begun || d.sent[n-1].stays || d.sent[n-1].recalled {
+	if n := len(d.sent); n == 0 || d.sent[n-1].begun || d.sent[n-1].stays || d.sent[n-1].recalled || d.sent[n-1].removed {
 		return 0
 	}
 	d.marks.recall(d.next)

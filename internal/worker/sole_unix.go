@@ -14,6 +14,9 @@ func (l *Launcher) isSole(env messages.Environment) bool {
 
 // reconfigure replaces the process of a sole pool if a new lane has other variables or secrets.
 func (o *loops) reconfigure(env messages.Environment) {
+	if env.Sharing.Processes > 0 && o.pooled == nil { // the program has reported its concurrency in its manifest
+		o.pooled = newDispatcher(o)
+	}
 	changed := o.env.Sharing.Code != env.Sharing.Code
 	if o.env = env; changed && len(o.all) > 0 {
 		o.all[0].stale = true

@@ -28,6 +28,7 @@ func (l *Launcher) start(ctx context.Context, env messages.Environment, debug *d
 		gone: make(chan struct{}), ended: make(chan struct{}), leave: func() {},
 	}
 	p.together, p.contained, p.language = env.Sharing != nil, env.Container != nil, env.Language
+	p.pooled = p.together && env.Sharing.Processes > 0
 	p.dir = filepath.Join(l.config.Dir, dirPrefix+p.mark.String())
 	if err := os.Mkdir(p.dir, 0o700); err != nil {
 		return nil, startError(env, err)
@@ -273,7 +274,7 @@ func (p *Process) connect(env messages.Environment, s *pipes) (err error) {
 	p.requests, p.notify, p.marks, p.completes = p.pipe.calls, p.pipe.frame, p.live, p.addPrinted
 	p.resizePipe, p.kill = p.resizeAnswers, p.Kill
 	p.deadlines = env.Language == messages.Go
-	p.fewMarks = env.Language == messages.NodeJS
+	p.fewMarks = env.Language == messages.NodeJS && !p.pooled
 	return p.pipe.hello(p.greets(env))
 }
 
@@ -306,7 +307,7 @@ const devMarker = ".flow-dev"
 // greets says what the worker is to import.
 func (p *Process) greets(env messages.Environment) hello {
 	h := hello{MaxLog: p.limits.Log - p.limits.Log/shareOfOthers, MaxResult: p.limits.Result, MaxTraceback: p.limits.Traceback,
-		Together: p.together, LogMarks: env.LogMarks, Restricted: env.Restricted, Blobs: p.inputs.dir}
+		Together: p.together, Pooled: p.pooled, LogMarks: env.LogMarks, Restricted: env.Restricted, Blobs: p.inputs.dir}
 	if startsEarly(env) {
 		h.Dir, h.Packages = p.dir, env.Packages
 	}

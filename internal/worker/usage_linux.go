@@ -17,13 +17,19 @@ const (
 	statTimes = 4
 	statPages = 21
 
+	statThreads = 17
+	maxSearched = 128 // threads of a shared process whose children are searched, with one file each
+
 	tick = time.Second / 100 // USER_HZ, regardless of the kernel's own tick rate
 )
 
 // Used returns the current memory in bytes and the total CPU time of the worker and its
 // descendants. Shared memory is counted once for each process.
 func (p *Process) Used() (memory int64, cpu time.Duration) {
-	pids := withChildren(p.pid)
+	pids := []int{p.pid}
+	if !p.pooled || threadsOf(p.pid) <= maxSearched {
+		pids = withChildren(p.pid)
+	}
 	if inside := p.insidePID(); inside > 0 {
 		pids = withChildren(inside) // the container engine does not count towards limits
 	}
@@ -42,6 +48,13 @@ func (p *Process) Used() (memory int64, cpu time.Duration) {
 		}
 	}
 	return memory, cpu
+}
+
+func threadsOf(pid int) (threads int) {
+	if fields := stat(pid); len(fields) > statThreads {
+		threads, _ = strconv.Atoi(string(fields[statThreads]))
+	}
+	return threads
 }
 
 // withChildren returns a process and its descendants. Reading each one's children is cheaper than

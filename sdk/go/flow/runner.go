@@ -24,7 +24,8 @@ type runner struct {
 	hello   wire.Hello
 	onStall func(error) // may be nil
 
-	queued   []wire.Frame // calls that arrived while an attempt waited for the node
+	queued   []wire.Frame    // calls that arrived while an attempt waited for the node
+	pending  chan wire.Frame // in a pooled worker, the calls that have not started
 	durables durableCache
 	ahead    aheadStates
 	sole     atomic.Pointer[attempt] // the running attempt, unless calls run together
@@ -56,6 +57,12 @@ func (r *runner) serve() (err error) {
 	}
 	r.link.Send(wire.FrameReady, manifest)
 	ended := make(chan error, 1)
+	if r.hello.Pooled {
+		r.pending = make(chan wire.Frame, maxPending)
+		admitting, stop := context.WithCancel(r.ctx)
+		defer stop()
+		go r.admit(admitting)
+	}
 	go r.read(ended)
 	select {
 	case err = <-ended:
@@ -99,6 +106,16 @@ func (r *runner) handle(f wire.Frame) {
 	switch {
 	case f.Type != wire.FrameCall && f.Type != wire.FrameStays:
 		r.notify(f)
+	case r.hello.Pooled:
+		r.pending <- f
+	default:
+		r.start(f)
+	}
+}
+
+// start starts a call, unless the node has recalled it.
+func (r *runner) start(f wire.Frame) {
+	switch {
 	case !r.link.Reach(f.Seq()) && f.Type == wire.FrameCall:
 		r.link.Buffer(wire.FrameLeft, f.Body[:8])
 	default:

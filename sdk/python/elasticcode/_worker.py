@@ -118,6 +118,19 @@ def before_request() -> None:
     """Stops the running method if it runs ahead, because an API request could reveal uncommitted state."""
     if getattr(running := scope.get(), "is_ahead", False):
         running.before_request()
+    check_request()
+
+
+def check_request() -> None:
+    """Raises SystemExit in a call that was cancelled and has outlasted its grace period."""
+    check = getattr(_runner(), "check_request", None)
+    if check is not None:
+        check()
+
+
+def is_pooled() -> bool:
+    """Reports whether calls run in threads, which a cancellation reaches only while they run Python code."""
+    return getattr(_runner(), "pooled", False)
 
 
 def lent_cpu(blocks: bool = False) -> AbstractContextManager[None]:

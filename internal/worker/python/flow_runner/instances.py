@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from _thread import RLock
 
 from .cache import Cache
 from .memory import Evictor
@@ -13,6 +14,7 @@ if TYPE_CHECKING:
 
 INSTANCE_BYTES = 2 << 10  # an estimate, without the state
 SLOW_LOAD = 5  # milliseconds, as in messages/run_ahead.go
+LOCK = RLock()  # guards both caches, since a pooled worker runs methods in threads
 
 
 class Instances:
@@ -24,6 +26,10 @@ class Instances:
 
     def take(self, actor: Hashable, tag: str, readonly: bool) -> Any:
         """Removes and returns the activation with a tag, or None."""
+        with LOCK:
+            return self.take_locked(actor, tag, readonly)
+
+    def take_locked(self, actor: Hashable, tag: str, readonly: bool) -> Any:
         if not readonly and (actor, True) not in self.cache.entries:
             first = self.cache.take((actor, False))
             return first[0] if first is not None and first[1] == tag else None
@@ -35,9 +41,14 @@ class Instances:
         return second[0] if second is not None and second[1] == tag else None
 
     def put(self, actor: Hashable, activation: Any, tag: str, readonly: bool, memory: int) -> None:
-        is_second = readonly and self.cache.peek((actor, False)) is not None
-        self.cache.put((actor, is_second), (activation, tag), INSTANCE_BYTES + 4 * len(activation.state))
-        self.evictor.check(memory)
+        with LOCK:
+            is_second = readonly and self.cache.peek((actor, False)) is not None
+            self.cache.put((actor, is_second), (activation, tag), INSTANCE_BYTES + 4 * len(activation.state))
+            self.evictor.check(memory)
+
+    def make_room(self, memory: int) -> None:
+        with LOCK:
+            self.evictor.make_room(memory)
 
 
 class Chains:
@@ -48,7 +59,8 @@ class Chains:
 
     def begin(self, actor: Hashable, context: dict[str, Any]) -> tuple[str, str] | None:
         """Returns the JSON and the tag of the state that a method starts from, if they are known."""
-        last = self.cache.take(actor)
+        with LOCK:
+            last = self.cache.take(actor)
         if "after" in context:
             return last[1:] if last is not None and last[0] == context["after"] else None
         try:
@@ -57,7 +69,16 @@ class Chains:
             return None
 
     def end(self, actor: Hashable, attempt: str, state: str, tag: str) -> None:
-        self.cache.put(actor, (attempt, state, tag), INSTANCE_BYTES + len(state))
+        with LOCK:
+            self.cache.put(actor, (attempt, state, tag), INSTANCE_BYTES + len(state))
 
 
 INSTANCES, CHAINS = Instances(), Chains()
+
+
+def forget(actor: Hashable) -> None:
+    """Discards everything that the worker has of an actor."""
+    with LOCK:
+        for is_second in (False, True):
+            INSTANCES.cache.take((actor, is_second))
+        CHAINS.cache.take(actor)

@@ -43,6 +43,9 @@ class Live:
         numbers[1] = seq + 1  # COME
         return numbers[0] <= seq  # TAKEN_BACK
 
+    def is_recalled(self, seq: int) -> bool:
+        return seq < self.numbers[0]
+
     def stopping(self) -> int:
         """Returns when the node will interrupt running calls, in Unix microseconds, or 0 if it is not stopping."""
         return self.numbers[5]

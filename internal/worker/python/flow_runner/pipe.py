@@ -14,6 +14,7 @@ HELLO, CANCEL, APPENDED = 2, 3, 5
 READY, BEGUN, RESULT, DONE, LEFT, LEND, WANT = 1, 2, 3, 4, 5, 6, 7
 ALONE, SAID, WAITS, GOES = 8, 9, 10, 11  # for concurrent calls
 CHANGES, APPEND, PROGRESS, BLOB, ARTIFACTS = 13, 14, 15, 16, 17
+OVERDUE, ALIVE, OUTPUT = 6, 18, 19  # for pooled workers; the first is from the node
 READ_MAP = MAP_PAGE = 20
 OK, EXCEPTION, INTERRUPTED, BAD_RESULT, TREE = 1, 2, 5, 6, 100
 SUSPENDED, STALLED, CANCELLED, MISS = 7, 8, 9, 101  # for turns
@@ -38,6 +39,7 @@ CANCEL_FRAME = struct.Struct(">IBQ")  # seq
 SAID_FRAME = struct.Struct(">IBQI")  # seq, length of the progress report; that and the output follow
 WAITS_FRAME = struct.Struct(">IBQ?")  # seq, whether the wait blocks all calls
 GOES_FRAME = struct.Struct(">IBQ")  # seq
+OUTPUT_FRAME = struct.Struct(">IB")  # the output follows
 
 TARGET = struct.Struct(">IH8x")  # attempt, length of the function's name, retry counts; that name and the socket's follow
 REPORT = struct.Struct(">QQ")  # of progress: done, total; optionally the data, a newline and the message follow

@@ -9,7 +9,7 @@ from .pipe import write_all
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Callable
 
     from .live import Live
 
@@ -91,7 +91,7 @@ class Printed(io.TextIOBase):
             raise TypeError("write() argument must be str, not " + type(text).__name__)
         log, data = self.log, text.encode("utf-8", "backslashreplace")
         if log.seq is None:  # at import, or from a thread that outlived its call
-            write_all(self.buffer.fd, data)
+            self.buffer.write_stray(data)
         else:
             log.add(marked(data) if RECORDS else data)
         return len(text)
@@ -116,6 +116,7 @@ class PrintedBytes(io.BufferedIOBase):
     """The buffer of a Printed, for code that prints bytes."""
 
     closed, mode = False, "wb"  # type: ignore
+    divert: Callable[[bytes], None] | None = None  # receives the output that belongs to no call
 
     def __init__(self, log: Log, fd: int, name: str):
         self.log, self.fd, self.name = log, fd, name
@@ -124,10 +125,16 @@ class PrintedBytes(io.BufferedIOBase):
         if type(data) is not bytes:
             data = memoryview(data).tobytes()
         if self.log.seq is None:
-            write_all(self.fd, data)
+            self.write_stray(data)
         else:
             self.log.add(data)
         return len(data)
+
+    def write_stray(self, data: bytes) -> None:
+        if self.divert is None:
+            write_all(self.fd, data)
+        else:
+            self.divert(data)
 
     @property
     def raw(self) -> PrintedBytes:

@@ -18,6 +18,7 @@ import signal
 import sys
 import time
 import warnings
+from _thread import get_ident
 
 from .environment import Variables
 
@@ -52,6 +53,8 @@ class ProcessState:
         self.task: Any = None  # the call running in the loop
         self.cancelling = False  # a cancellation is pending
         self.decimal: Any = None
+        self.main_thread = get_ident()
+        self.wait_in_thread: Callable[[Coroutine], Any] | None = None  # replaces wait in the threads of a pooled worker
 
     def note(self) -> None:
         """Takes the snapshot that each call starts from, after the module was imported."""
@@ -183,6 +186,8 @@ class ProcessState:
 
     def wait(self, coroutine: Coroutine) -> Any:
         """Runs a coroutine to completion. Its background tasks continue during later calls."""
+        if self.wait_in_thread is not None and get_ident() != self.main_thread:
+            return self.wait_in_thread(coroutine)
         import asyncio
 
         if self.loop is None:

@@ -6,6 +6,7 @@ import asyncio
 import inspect
 import threading
 from contextvars import copy_context
+from functools import partial
 
 import flow_runner
 
@@ -74,6 +75,14 @@ class Step:
                 appender().close()  # the node confirms no more items or checkpoints
                 await step_threads.join()
 
+    async def run_pooled(self, appender: Callable[[], Any], start: Callable[[Callable], None], interruptible: Callable) -> Any:
+        """Runs the closure in a pooled worker. start runs a job in a thread, and interruptible is that of the call."""
+        self.enter(appender)
+        function = self.hooked(self.closure.function)
+        if inspect.iscoroutinefunction(function):
+            return await settled(function())
+        return await settled(await in_thread(partial(interruptible, function), appender, start))
+
 
 async def settled(value: Any) -> Any:
     return checked(await value if inspect.isawaitable(checked(value)) else value)
@@ -85,7 +94,11 @@ def checked(value: Any) -> Any:
     return value
 
 
-async def in_thread(function: Callable[[], Any], appender: Callable[[], Any]) -> Any:
+def start_thread(job: Callable) -> None:
+    threading.Thread(target=job, name="flow-step", daemon=True).start()
+
+
+async def in_thread(function: Callable[[], Any], appender: Callable[[], Any], start: Callable[[Callable], None] = start_thread) -> Any:
     """Calls a function that may block. A cancellation waits for it, because the parent compensates once the step has ended."""
     loop = asyncio.get_running_loop()
     ended = loop.create_future()
@@ -97,7 +110,7 @@ async def in_thread(function: Callable[[], Any], appender: Callable[[], Any]) ->
             outcome = None, error
         loop.call_soon_threadsafe(ended.set_result, outcome)
 
-    threading.Thread(target=copy_context().run, args=(run,), name="flow-step", daemon=True).start()
+    start(partial(copy_context().run, run))
     try:
         value, error = await asyncio.shield(ended)
     except asyncio.CancelledError:

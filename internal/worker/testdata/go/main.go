@@ -52,6 +52,7 @@ func main() {
 		flow.HandleDurable("interpret", interpret),
 		flow.HandleDurable("waits", waits),
 		flow.HandleTask("evictions", evictions),
+		flow.HandleTask("act", act),
 	)
 }
 

@@ -73,6 +73,7 @@ type Hello struct {
 	App, Blobs        string
 	External          bool // the node has not built the program
 	Together, Checked bool
+	Pooled            bool // with Together: no call starts while all CPUs are busy
 	LogMarks          bool `json:"log_marks"`
 	MaxLog            int  `json:"max_log"`
 	MaxResult         int  `json:"max_result"`

@@ -28,6 +28,7 @@ from ._outbox import Lane, Outbox
 from ._prefetch import Prefetcher
 from ._waits import Waits
 
+_CANCEL_INTERVAL = 1.0  # seconds after which a waiting thread of a pooled worker can receive its cancellation
 _KEEPER_INTERVAL = 0.02  # seconds between the keeper's checks, and so the most by which it delays an exit
 _EXIT_NOTICE = 2.0  # seconds of waiting at exit before that is logged
 _LEND_AFTER = 0.1  # seconds that a worker waits for a call to become durable before it lends its CPU
@@ -104,9 +105,14 @@ class Mux:
         if timeout in (None, float("inf")) and threading.get_ident() == self._io_thread:
             raise Refused("cannot wait for a result inside a finalizer (__del__), because that would deadlock the client; use enqueue() to send the call without waiting")
         burst.close()
-        if not self.threadless:
+        if not self.threadless and not _worker.is_pooled():
             return signal.lock.acquire(timeout=-1 if timeout is None else min(max(timeout, 0), threading.TIMEOUT_MAX))
         until = time.monotonic() + (float("inf") if timeout is None else timeout)
+        if not self.threadless:
+            while not signal.lock.acquire(timeout=min(max(until - time.monotonic(), 0), _CANCEL_INTERVAL)):
+                if time.monotonic() >= until:
+                    return False
+            return True
         while signal.lock.locked() and time.monotonic() < until:
             self.drive(0.01)
         return not signal.lock.locked()
@@ -153,6 +159,8 @@ class Mux:
 
         It returns None if this process might end before the call is sent, unless force is set.
         """
+        if owner:
+            _worker.check_request()
         while True:
             with self.lock:
                 if not (self._pipelines or self._may_pipeline() or force):

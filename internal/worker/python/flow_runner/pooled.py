@@ -1,0 +1,461 @@
+"""Runs all kinds of calls concurrently, for a node with a concurrency. Synchronous functions run in threads.
+
+Calls start in the order of their arrival, and none starts while the process is computing. The node then recalls them.
+A thread that completes a call takes the next one itself, so a stream of short calls needs only one thread.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import inspect
+import os
+import signal
+from _thread import get_ident
+from collections import deque
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextvars import copy_context
+from time import time_ns
+
+import flow_runner
+
+from .admission import INTERVAL, Admission
+from .attempts import Attempt, is_success
+from .concurrency import CURRENT, OUTPUT_INTERVAL, Call, ConcurrentRunner
+from .functions import is_coroutine
+from .instances import forget
+from .pipe import ALIVE, ANSWERS, BEGUN, BEGUN_FRAME, LEFT, NOTHING, OK, OUTPUT, OUTPUT_FRAME, SEND_LOCK, TREE, send, write_all
+from .results import PLAIN, BadResult
+from .threads import Interruption, Threads, interrupt
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from contextvars import Context
+    from typing import Any, Callable, Coroutine
+
+    from .attempts import Answer
+    from .functions import Function
+
+QUICK = 200_000  # nanoseconds below which a call cannot have waited
+PROMPT_WRITES = 100  # in each OUTPUT_INTERVAL
+MAX_OUTPUT = 1 << 20  # bytes in one output frame
+SEQ_SIZE = BEGUN_FRAME.size - 4
+
+
+class PooledCall(Call):
+    """A call from its arrival on."""
+
+    found: Function | None = None
+    error: Exception | None = None  # why the function was not found
+    in_context: Attempt | None = None
+    arguments = b""
+    threaded = False  # it runs in a thread from its start to its end
+    counted = False  # it is threaded or a step, so it needs admission
+    thread = 0  # the thread that is running its code, and may be interrupted
+    refused = False  # it is overdue
+    inner: asyncio.Task | None = None  # the coroutine that its thread waits for
+    jobs: set[Future] | None = None  # what it has passed to other threads, or from its thread to the event loop
+    writes = 0  # output frames since the last timer
+    others: dict[int, Call]  # the running calls
+
+    def tell_soon(self) -> None:
+        """Sends the first output of a call that is alone immediately, because a crash would lose it."""
+        if len(self.others) == 1 and self.writes < PROMPT_WRITES and SEND_LOCK.acquire(False):  # a finalizer may print under the lock
+            try:
+                self.writes += 1
+                self.write_output()
+            finally:
+                SEND_LOCK.release()
+        else:
+            super().tell_soon()
+
+    def send_output(self) -> None:
+        self.writes = 0
+        super().send_output()
+
+    def track(self, job: Future) -> None:
+        jobs = vars(self).setdefault("jobs", set())
+        jobs.add(job)
+        job.add_done_callback(jobs.discard)
+
+    def interruptible(self, function: Callable, *args: Any) -> Any:
+        """Calls a function in a thread. A cancellation raises its exception in here, or not at all."""
+        try:
+            self.thread = get_ident()
+            if self.interrupted:
+                raise Interruption
+            return function(*args)
+        finally:
+            self.thread = 0
+            if self.interrupted:
+                with SEND_LOCK:  # cancel() holds it while it reads the thread and sends the exception
+                    pass
+                receive_exception()
+
+
+def receive_exception() -> None:
+    """Does nothing. Calling a Python function delivers a pending exception."""
+
+
+def call_in(call: PooledCall, function: Callable, /, *args: Any, **named: Any) -> Any:
+    """Runs a job of a thread pool on behalf of a call."""
+    token = CURRENT.set(call)
+    try:
+        return function(*args, **named)
+    finally:
+        CURRENT.reset(token)
+
+
+def follow_thread_pools() -> None:
+    """Makes the jobs of a ThreadPoolExecutor belong to the call that submits them."""
+    previous = ThreadPoolExecutor.submit
+
+    @functools.wraps(previous)
+    def submit(pool: ThreadPoolExecutor, function: Callable, /, *args: Any, **named: Any) -> Future:
+        call = CURRENT.get()
+        if not isinstance(call, PooledCall) or type(pool).__name__ == "InterpreterPoolExecutor":  # it pickles its jobs
+            return previous(pool, function, *args, **named)
+        job = previous(pool, call_in, call, function, *args, **named)
+        call.track(job)
+        return job
+
+    ThreadPoolExecutor.submit = submit  # type: ignore
+
+
+class PooledRunner(ConcurrentRunner):
+    """The main thread reads the node's frames and runs the event loop. SEND_LOCK guards the start and the end of calls."""
+
+    def __init__(self, runner: Any):
+        super().__init__(runner)
+        self.pending: deque[PooledCall] = deque()  # the calls that have not started
+        self.threads, self.admission = Threads(), Admission()
+        self.busy = 0  # the running calls that are counted
+        self.newest: PooledCall | None = None  # the counted call that started last
+        self.scheduled = self.ticking = False  # admit() will run in the loop's next iteration; after an interval
+        self.synchronous: dict[Function, bool] = {}
+        self.strays: deque[bytes] = deque()  # output without a running call
+        self.streams = self.state.stdout.buffer, self.state.stderr.buffer
+        self.state.wait_in_thread = self.wait_in_thread
+        flow_runner.pooled, flow_runner.check_request = True, self.check_request
+        follow_thread_pools()
+
+    def serve(self) -> None:
+        for stream in self.streams:
+            stream.divert = self.add_stray
+        try:
+            super().serve()
+        finally:
+            self.stop_diverting()
+            self.send_strays()
+
+    def in_fork(self) -> None:
+        super().in_fork()
+        self.stop_diverting()
+        self.strays.clear()
+        self.state.wait_in_thread = None
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        if SEND_LOCK.locked():  # by a thread that the child does not have
+            SEND_LOCK.release()
+
+    # Output without a running call. On the file descriptors, the node could take it for that of a call.
+
+    def add_stray(self, data: bytes) -> None:
+        self.strays.append(data)
+        if len(self.strays) == 1:
+            self.loop.call_soon_threadsafe(self.loop.call_later, OUTPUT_INTERVAL, self.send_strays)
+
+    def send_strays(self) -> None:
+        while self.strays:
+            text = b"".join([self.strays.popleft() for _ in range(len(self.strays))])
+            for at in range(0, len(text), MAX_OUTPUT):
+                part = text[at : at + MAX_OUTPUT]
+                send(OUTPUT_FRAME.pack(1 + len(part), OUTPUT) + part)
+
+    def stop_diverting(self) -> None:
+        for stream in self.streams:
+            stream.divert = None
+
+    # Starting calls
+
+    def begin(self, request: tuple, data: bytes, at: int, end: int) -> None:
+        """Queues a call."""
+        arguments = at + request[4]
+        call = PooledCall(self.loop, request, data[at:arguments], self.runner.hello["max_log"])
+        call.others = self.running
+        try:
+            if call.function[:1] == "@":
+                attempt = call.in_context = Attempt(self.runner, call.function[1:], call.seq, call.id, call.attempt, data[arguments:end])
+                call.threaded = not attempt.is_async()
+                call.counted = call.threaded or "step" in attempt.context
+            else:
+                function = call.found = self.runner.module.find(call.function)
+                if function not in self.synchronous:
+                    self.synchronous[function] = not inspect.iscoroutinefunction(function.function)
+                call.arguments = data[arguments:end]
+                call.threaded = call.counted = self.synchronous[function]
+        except (AttributeError, ValueError, RecursionError) as failure:
+            call.error = failure
+        self.pending.append(call)
+        if not self.scheduled:
+            self.admit_soon()
+
+    def admit_soon(self) -> None:
+        if self.pending and not self.scheduled:
+            self.scheduled = True
+            self.loop.call_soon(self.admit)
+
+    def tick(self) -> None:
+        self.ticking = False
+        if not self.scheduled:
+            self.admit()
+
+    def admit(self) -> None:
+        """Starts as many calls as the running ones allow."""
+        self.scheduled = False
+        pending, admission = self.pending, self.admission
+        if not self.running and self.state.is_changed(0):
+            self.state.restore()
+        if self.busy and pending:
+            admission.measure()
+        while pending and not self.runner.ending:
+            try:
+                call = pending[0]
+            except IndexError:  # a thread has taken it
+                return
+            if not self.busy and call.counted:
+                admission.reset()
+            if self.busy and (admission.computing or call.counted and admission.allowed <= 0):
+                break
+            try:
+                thread = self.threads.take() if call.threaded else None
+            except RuntimeError:  # the call starts when a thread is free, or the node recalls it
+                break
+            with SEND_LOCK:
+                begins = bool(pending) and pending[0] is call
+                if begins:
+                    begins, frame = self.start_next()
+                    if begins and call.counted:
+                        self.busy += 1
+                        admission.add()
+                    write_all(ANSWERS, frame)
+            if thread is not None:
+                thread.run(functools.partial(self.serve_thread, [call]) if begins else None)
+            elif begins:
+                self.start_task(call)
+                self.admit_soon()  # its first step may compute, and runs before the next call starts
+                return
+        if pending and not self.ticking and not self.runner.ending:
+            self.ticking = True
+            self.loop.call_later(INTERVAL, self.tick)
+
+    def start_next(self) -> tuple[bool, bytes]:
+        """Starts the first pending call, or skips the recalled ones. Returns which it did, and the frames to send.
+
+        The caller holds SEND_LOCK.
+        """
+        pending, begins = self.pending, self.runner.begins
+        call = pending.popleft()
+        if begins(call.seq):
+            self.running[call.seq] = call
+            if call.counted:
+                self.newest = call
+            return True, BEGUN_FRAME.pack(SEQ_SIZE, BEGUN, call.seq)
+        skipped = [call]
+        while pending and self.runner.live.is_recalled(pending[0].seq):
+            skipped.append(pending.popleft())
+        return False, b"".join([BEGUN_FRAME.pack(SEQ_SIZE, LEFT, call.seq) for call in skipped])
+
+    def context(self, call: PooledCall) -> Context:
+        context = self.variables.copy()
+        if self.state.decimal is not None:
+            context = context.run(self.state.context)
+        context.run(CURRENT.set, call)
+        return context
+
+    # Calls in the event loop
+
+    def start_task(self, call: PooledCall) -> None:
+        answer = self.answer_in_context(call, call.in_context) if call.in_context else self.answer(call, call.found, call.error, call.arguments)
+        call.task = self.context(call).run(self.loop.create_task, answer)
+
+    async def run_step(self, call: Any, step: Any) -> Any:
+        try:
+            return await step.run_pooled(self.appender, self.threads.run, call.interruptible)
+        finally:
+            await self.join_jobs(call)  # while the step still holds its parent's objects
+
+    async def join_jobs(self, call: PooledCall) -> None:
+        """Waits for the threads of a cancelled call, so that they do not overlap its retry."""
+        while call.interrupted and (jobs := list(call.jobs or ())):
+            try:
+                await asyncio.gather(*(asyncio.shield(asyncio.wrap_future(job)) for job in jobs), return_exceptions=True)
+            except asyncio.CancelledError:
+                pass  # the cancellation has only now reached the task
+
+    async def respond(self, call: Any, *response: Any) -> None:
+        if call.interrupted and call.jobs and not self.runner.forked:
+            await self.join_jobs(call)
+        await super().respond(call, *response)
+        if call.counted:
+            with SEND_LOCK:
+                self.busy -= 1
+            self.admit_soon()
+
+    # Calls in threads
+
+    def serve_thread(self, first: list[PooledCall]) -> None:
+        """Runs a call, and then further ones. The list lets go of the first, which may be large."""
+        call: PooledCall | None = first.pop()
+        while call is not None:
+            started = time_ns()
+            answer = self.context(call).run(self.run_in_thread, call)
+            ended = time_ns()
+            frames, done = self.response(call, started, ended, *answer), call
+            with SEND_LOCK:
+                call = None
+                if self.may_continue(done, ended - started):
+                    first_pending = self.pending[0]
+                    begins, frame = self.start_next()
+                    frames += frame
+                    if begins:
+                        call = first_pending
+                        self.admission.started += 1
+                if call is None:
+                    self.busy -= 1
+                done.log.seq = None
+                del self.running[done.seq]
+                write_all(ANSWERS, frames)
+            took, done, answer, frames = ended - started, None, None, b""
+        if self.pending or not self.running and (self.runner.ending or self.state.is_changed(took)):
+            self.loop.call_soon_threadsafe(self.after_thread, took)
+
+    def may_continue(self, done: PooledCall, took: int) -> bool:
+        """Reports whether a thread may take the next call. If several compute, only the one that started last does."""
+        if not self.pending or not self.pending[0].threaded or self.runner.ending:
+            return False
+        if self.busy == 1:
+            return not self.state.restorers or len(self.running) > 1  # only the main thread can reset the process
+        return done is self.newest or took > QUICK and not self.admission.computing
+
+    def after_thread(self, took: int) -> None:
+        if not self.running:
+            self.quiet(took)
+        self.admit_soon()
+
+    def run_in_thread(self, call: PooledCall) -> Answer:
+        runner, attempt = self.runner, call.in_context
+        try:
+            answer = call.interruptible(self.call_in_context if attempt else self.call_plain, call)
+        except BaseException as error:
+            answer = attempt.failed(error) if attempt else (*runner.failed(call.found, error), b"")
+        if runner.forked:
+            os._exit(0)
+        if runner.outputs or runner.submits():
+            try:
+                call.interruptible(self.flush_in_thread, call, answer[0] in (OK, TREE))
+            except BaseException as error:
+                if answer[0] in (OK, TREE):  # the function's own error comes first
+                    answer = *runner.failed(attempt.function if attempt else call.found, error), b""
+        call.over = True
+        if call.interrupted:
+            with SEND_LOCK:  # cancel() has finished
+                pass
+            while jobs := list(call.jobs or ()):
+                for job in jobs:
+                    if not job.cancel():
+                        job.exception()
+        return answer
+
+    def call_plain(self, call: Any) -> Answer:
+        runner, function, outcome = self.runner, call.found, OK
+        positional, named = runner.decode(call.arguments, function)
+        routed = function.route(named) if function.routes else None
+        try:
+            value = function.function(*positional, **named)
+            if type(value) not in PLAIN:
+                if is_coroutine(value):  # a plain decorator may hide it
+                    value = self.wait_in_thread(value)
+                if hasattr(type(value), "__workflow__"):  # an elasticcode.Tree
+                    outcome, value = TREE, value.__workflow__()
+        except TypeError as error:
+            function.explain(error)
+            raise
+        except SystemExit as error:
+            if not is_success(error):
+                raise
+            value = None
+        if function.types is not None and outcome == OK:
+            function.types.check_result(value)
+        result = runner.results.encode(value, "result", function.binary)
+        return outcome, result, runner.routed(result, routed, function.binary) if routed else NOTHING, b""
+
+    def call_in_context(self, call: Any) -> Answer:
+        attempt = call.in_context
+        try:
+            value = attempt.start(self.appender)
+            if type(value) not in PLAIN and is_coroutine(value):
+                value = self.wait_in_thread(value)
+        except SystemExit as error:
+            if not is_success(error):
+                raise
+            value = None
+        return attempt.finish(value)
+
+    def flush_in_thread(self, call: PooledCall, succeeded: bool) -> None:
+        """Sends the large files of the result, and waits until the call's submissions are durable."""
+        if succeeded and call.seq in self.runner.outputs:
+            try:
+                self.runner.outputs[call.seq].flush()
+            except Exception as error:
+                raise BadResult("result cannot be sent: %s" % error) from None
+        if self.runner.submits():
+            self.runner.flush()
+
+    def wait_in_thread(self, coroutine: Coroutine) -> Any:
+        """Runs a coroutine in the event loop, to which the app's connections are bound, and blocks until it has ended."""
+        call, job = CURRENT.get(), Future()  # type: Any, Future
+        job.set_running_or_notify_cancel()
+        cleans_up = call.interrupted
+
+        def start() -> None:
+            task = self.loop.create_task(coroutine)
+            task.add_done_callback(job.set_result)
+            if call.interrupted and not cleans_up:
+                self.loop.call_soon(task.cancel)
+            call.inner = task
+
+        self.loop.call_soon_threadsafe(start, context=copy_context())
+        call.track(job)
+        return job.result().result()
+
+    # Ending calls
+
+    def response(self, call: Any, *response: Any) -> bytes:
+        if call.interrupted and call.in_context is not None and hasattr(call.in_context, "key"):
+            forget(call.in_context.key)  # the method may have caught the exception, and left its work half done
+        call.in_context, call.arguments = None, b""
+        return super().response(call, *response)
+
+    def cancel(self, call: Any) -> None:
+        with SEND_LOCK:  # so the exception cannot cut a frame short
+            if call.interrupted or call.over:
+                return
+            call.interrupted = True
+            if thread := call.thread:
+                interrupt(thread)
+        for task in (call.task, call.inner):
+            if task is not None:
+                self.loop.call_soon(task.cancel)
+        if call.counted and call.appender is not None:
+            call.appender.close()  # wakes the thread, because the node confirms no more items or checkpoints
+
+    def overdue(self, seq: int) -> None:
+        call = self.running.get(seq)
+        if call is not None:
+            call.refused = True  # type: ignore
+        self.loop.call_soon(send, BEGUN_FRAME.pack(SEQ_SIZE, ALIVE, seq))  # not while a function blocks the loop
+
+    def check_request(self) -> None:
+        call = CURRENT.get()
+        if isinstance(call, PooledCall) and call.refused:
+            raise Interruption
