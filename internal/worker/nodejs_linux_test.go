@@ -15,6 +15,12 @@ import (
 // inNodeJS starts a worker of a CommonJS module.
 func inNodeJS(t testing.TB, code string, functions ...*messages.Function) *subject {
 	t.Helper()
+	return startIn(t, launcher(t, Limits{}), nodeModule(t, code, functions...))
+}
+
+// nodeModule writes a CommonJS module, and returns its environment.
+func nodeModule(t testing.TB, code string, functions ...*messages.Function) messages.Environment {
+	t.Helper()
 	program, err := exec.LookPath("node")
 	if err != nil {
 		t.Skip("SKIPPED: there is no Node.js")
@@ -23,7 +29,7 @@ func inNodeJS(t testing.TB, code string, functions ...*messages.Function) *subje
 	if err := os.WriteFile(filepath.Join(dir, "functions.cjs"), []byte(code), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return startIn(t, launcher(t, Limits{}), messages.Environment{Language: messages.NodeJS, Interpreter: program, Dir: dir, Module: "functions", ModulePath: "functions.cjs", Functions: functions})
+	return messages.Environment{Language: messages.NodeJS, Interpreter: program, Dir: dir, Module: "functions", ModulePath: "functions.cjs", Functions: functions}
 }
 
 // takes describes a function with positional parameters, followed by * and named ones.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -68,15 +67,7 @@ func pythonCoroutines(t *testing.T) messages.Environment {
 }
 
 func nodePromises(t *testing.T) messages.Environment {
-	program, err := exec.LookPath("node")
-	if err != nil {
-		t.Fatalf("Node.js is needed to test workers: %v", err)
-	}
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "functions.cjs"), []byte(nodeAct), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return messages.Environment{Language: messages.NodeJS, Interpreter: program, Dir: dir, Module: "functions", ModulePath: "functions.cjs", Functions: []*messages.Function{takes("act", "a")}}
+	return nodeModule(t, nodeAct, takes("act", "a"))
 }
 
 func goroutines(t *testing.T) messages.Environment {
@@ -88,7 +79,7 @@ func inEachRuntime(t *testing.T, test func(*testing.T, *testPool)) {
 	for _, runtime := range []struct {
 		name string
 		env  func(*testing.T) messages.Environment
-	}{{"threads", pythonThreads}, {"asyncio", pythonCoroutines}, {"go", goroutines}} {
+	}{{"threads", pythonThreads}, {"asyncio", pythonCoroutines}, {"nodejs", nodePromises}, {"go", goroutines}} {
 		t.Run(runtime.name, func(t *testing.T) { test(t, newTestPool(t, runtime.env(t))) })
 	}
 }
@@ -102,6 +93,7 @@ type testPool struct {
 	blockedAfter time.Duration
 	stuckAfter   time.Duration
 	output       chan string // that belongs to no call
+	strays       chan Event
 }
 
 func newTestPool(t *testing.T, env messages.Environment) *testPool {
@@ -110,7 +102,7 @@ func newTestPool(t *testing.T, env messages.Environment) *testPool {
 		t.Fatal("the code shares no process")
 	}
 	dir := t.TempDir() // before the launcher, so that it is removed after the processes have exited
-	return &testPool{t: t, launcher: launcher(t, Limits{}), env: env, dir: dir, blockedAfter: limit, stuckAfter: limit, output: make(chan string, 100)}
+	return &testPool{t: t, launcher: launcher(t, Limits{}), env: env, dir: dir, blockedAfter: limit, stuckAfter: limit, output: make(chan string, 100), strays: make(chan Event, 100)}
 }
 
 // join returns a lane whose Ready event has been read.
@@ -121,9 +113,12 @@ func (p *testPool) join() lane {
 	var err error
 	l.Lane, err = p.launcher.Join(p.env, func(some ...Event) {
 		for _, e := range some {
-			if output, ok := e.(SharedOutput); ok {
-				p.output <- string(output.Text)
-			} else {
+			switch e := e.(type) {
+			case SharedOutput:
+				p.output <- string(e.Text)
+			case Stray:
+				p.strays <- e
+			default:
 				events <- e
 			}
 		}
@@ -340,7 +335,7 @@ func TestCallsKilledWithAnOverdueOneGetTheirOwnProcess(t *testing.T) {
 }
 
 func TestBlockedEventLoopIsKilled(t *testing.T) {
-	for name, env := range map[string]func(*testing.T) messages.Environment{"asyncio": pythonCoroutines} {
+	for name, env := range map[string]func(*testing.T) messages.Environment{"asyncio": pythonCoroutines, "nodejs": nodePromises} {
 		t.Run(name, func(t *testing.T) {
 			p := newTestPool(t, env(t))
 			p.blockedAfter = time.Millisecond
@@ -354,7 +349,7 @@ func TestBlockedEventLoopIsKilled(t *testing.T) {
 }
 
 func TestResponsiveEventLoopIsNotKilled(t *testing.T) {
-	for name, env := range map[string]func(*testing.T) messages.Environment{"asyncio": pythonCoroutines} {
+	for name, env := range map[string]func(*testing.T) messages.Environment{"asyncio": pythonCoroutines, "nodejs": nodePromises} {
 		t.Run(name, func(t *testing.T) {
 			p := newTestPool(t, env(t))
 			stubborn, _ := p.action("stubborn", "stubborn").start(), p.action("other", "wait").start()

@@ -114,10 +114,10 @@ class Activation {
 
   /**
    * Lets a method use stored maps and notify. It precedes load().
-   * @param {InstanceType<typeof import('./transaction.cjs').Transaction>} transaction @param {import('./writes.cjs').Context} context @param {string} tag
+   * @param {import('./call.cjs').AnyCall} call @param {InstanceType<typeof import('./transaction.cjs').Transaction>} transaction @param {import('./writes.cjs').Context} context @param {string} tag
    */
-  begin(transaction, context, tag) {
-    this.writes = transaction.writes = new Writes(this.runner, this.instance, this.maps, context, tag);
+  begin(call, transaction, context, tag) {
+    this.writes = transaction.writes = new Writes(call, this.instance, this.maps, context, tag);
     transaction.activation = this;
   }
 
@@ -217,9 +217,9 @@ class Activation {
 
   /**
    * Returns the new state and sends its new blobs, or returns "" if it is the one that was loaded.
-   * @param {boolean} initial whether values from the constructor count as a change until they are stored
+   * @param {import('./call.cjs').AnyCall} call @param {boolean} initial whether values from the constructor count as a change until they are stored
    */
-  changed(initial) {
+  changed(call, initial) {
     const required = this.writes?.finish(checkPlain);
     if (this.maps.length && this.hasReferences()) this.writes?.detach(this.detached);
     this.writes = undefined;
@@ -228,7 +228,7 @@ class Activation {
     this.hasBlobs = hasStoredBlobs(state);
     this.detached.check(this.instance, state.text !== this.state);
     if (this.isDue) this.inspect(this.left);
-    const text = state.text === this.state && !required && !(initial && this.hasInitial) ? '' : send(this.runner, state);
+    const text = state.text === this.state && !required && !(initial && this.hasInitial) ? '' : send(call, state);
     this.state = state.text;
     if (this.hasBlobs) this.release(this.left);
     return text;

@@ -1,5 +1,5 @@
 'use strict';
-// Sends the new blobs and the artifacts of the running call to the node.
+// Sends the new blobs and the artifacts of running calls to the node.
 
 const fs = require('node:fs');
 const { BYTES, isBlob } = require('elasticcode/lib/arrays.cjs');
@@ -13,32 +13,31 @@ const MAX_ARTIFACTS = 100;
 const TOO_OLD = 'the network does not support stored blobs yet; upgrade all nodes';
 const DURABLE = 'a durable function cannot create stored blobs; create the blob in another function, and call() it';
 
+/** @typedef {import('./call.cjs').AnyCall} Call */
+
 class Blobs {
   number = 0; // of the last blob
-  /** @type {Map<string, import('elasticcode/lib/files.cjs').Handle> | null} */
-  artifacts = null;
   /** @type {Buffer | undefined} */
   buffer;
 
-  /** @param {boolean} supported @param {() => number | null} running returns the sequence number of the running call */
-  constructor(supported, running) {
+  /** @param {boolean} supported */
+  constructor(supported) {
     this.supported = supported;
-    this.running = running;
   }
 
-  /** @param {boolean} durable @returns {import('elasticcode/lib/tags.cjs').Outgoing} */
-  outgoing(durable) {
-    return { inline: 0, store: this.supported && !durable ? this.store : undefined, refusal: durable ? DURABLE : TOO_OLD };
+  /** @param {Call | undefined} call @param {boolean} durable @returns {import('elasticcode/lib/tags.cjs').Outgoing} */
+  outgoing(call, durable) {
+    return { inline: 0, store: this.supported && !durable ? (content) => this.store(call, content) : undefined, refusal: durable ? DURABLE : TOO_OLD };
   }
 
-  /** Sends a blob, and returns its handle. @param {import('elasticcode/lib/tags.cjs').Content} content */
-  store = (content) => {
-    const seq = this.running();
-    if (seq === null) throw new Error('the call has already ended');
+  /** Sends a blob, and returns its handle. @param {Call | undefined} call @param {import('elasticcode/lib/tags.cjs').Content} content */
+  store(call, content) {
+    if (!call || call.ended) throw new Error('the call has already ended');
+    const { seq } = call;
     this.number = (this.number % 2 ** 31) + 1;
     const size = content.path ? this.sendFile(seq, content.path) : this.sendMemory(seq, content);
     return handleOf(`new:${this.number}`, { ...content, size });
-  };
+  }
 
   /** @param {number} seq @param {import('elasticcode/lib/tags.cjs').Content} content */
   sendMemory(seq, { chunks = [], size }) {
@@ -70,22 +69,17 @@ class Blobs {
   }
 
   /**
-   * Adds an artifact to the running call, or replaces the one with the same name. It is sent immediately, so that it survives a crash.
-   * @param {number} seq @param {string} name @param {object} value
+   * Adds an artifact to a running call, or replaces the one with the same name. It is sent immediately, so that it survives a crash.
+   * @param {Call} call @param {string} name @param {object} value
    */
-  artifact(seq, name, value) {
+  artifact(call, name, value) {
     checkName(name);
     if (!isBlob(value) && !(value instanceof File)) throw new TypeError('an artifact must be a Buffer, file(path) or blob(array)');
     if (!this.supported) throw new BadResult(`cannot store the artifact: ${TOO_OLD}`);
-    if (this.artifacts?.size === MAX_ARTIFACTS && !this.artifacts.has(name)) throw new RangeError(`the call has too many artifacts (limit ${MAX_ARTIFACTS})`);
-    const handle = storedHandle(value) ?? this.store(contentOf(value));
-    (this.artifacts ??= new Map()).set(name, { ...handle, type: handle.type === BYTES ? typeOf(name) : handle.type, name });
-    pipe.writeArtifacts(seq, JSON.stringify(Object.fromEntries(this.artifacts)));
-  }
-
-  /** Forgets the artifacts of a call that is ending. */
-  finish() {
-    this.artifacts = null;
+    if (call.artifacts?.size === MAX_ARTIFACTS && !call.artifacts.has(name)) throw new RangeError(`the call has too many artifacts (limit ${MAX_ARTIFACTS})`);
+    const handle = storedHandle(value) ?? this.store(call, contentOf(value));
+    (call.artifacts ??= new Map()).set(name, { ...handle, type: handle.type === BYTES ? typeOf(name) : handle.type, name });
+    pipe.writeArtifacts(call.seq, JSON.stringify(Object.fromEntries(call.artifacts)));
   }
 }
 

@@ -23,11 +23,11 @@ function warnOnce(key, message) {
 function reportConversions(runner) {
   const edition = Number(runner.hello.variables?.FLOW_EDITION ?? 0);
   conversions.report = (what, key, problem) => {
-    const { step, execution } = runner.current;
-    if (runner.log.seq === null || execution?.replaying) return; // no log would show it
+    const call = runner.running();
+    if (!call || call.origin.execution?.replaying) return; // no log would show it
     const isStored = what === 'state' || what === 'checkpoint' || what.startsWith('this.');
-    if ((!isStored && edition < 3) || UNCHECKED.includes(what) || (step && what === 'result')) return; // checkStepResult covers steps
-    warnOnce(`${runner.name} ${what.split('[')[0]} ${problem}`, `${what}${key === '' ? '' : `, at ${JSON.stringify(key)},`} ${problem}`);
+    if ((!isStored && edition < 3) || UNCHECKED.includes(what) || (call.origin.step && what === 'result')) return; // checkStepResult covers steps
+    warnOnce(`${call.name} ${what.split('[')[0]} ${problem}`, `${what}${key === '' ? '' : `, at ${JSON.stringify(key)},`} ${problem}`);
   };
 }
 

@@ -117,9 +117,11 @@ class Execution extends Transaction {
   /** The first forbidden I/O. @type {{what: string, line: string} | null} */
   forbidden = null;
 
-  /** @param {any} actor @param {string | undefined} actorId @param {string} seed @param {number} version of the replay rules */
-  constructor(actor, actorId, seed, version) {
+  /** @param {import('./call.cjs').AnyCall} call @param {any} actor @param {string | undefined} actorId @param {string} seed @param {number} version of the replay rules */
+  constructor(call, actor, actorId, seed, version) {
     super(actor, actorId);
+    /** The turn or step that runs the function, or else the last one that did. */
+    this.call = call;
     this.seed = seed;
     this.rewinds = 0;
     this.version = version;

@@ -46,19 +46,44 @@ function refuseUseAsBuffer(file) {
   Object.defineProperties(file, { toString: { value: refuse }, length: { get: length }, byteLength: { get: length }, 0: { get: refuse } });
 }
 
-class Inputs {
-  home = process.cwd(); // the node removes this directory when the worker exits
-  temporary = ''; // contains the paths that the running call has requested
+/** The private copies of received files that one call has requested. */
+class Copies {
+  temporary = ''; // contains them
   /** @type {Map<object, string>} */
   paths = new Map();
   /** The received files at those paths, by their stamps. @type {Map<string, AnyFile>} */
   placed = new Map();
+
+  remove() {
+    if (!this.temporary) return;
+    try {
+      fs.rmSync(this.temporary, { recursive: true, force: true });
+    } catch {
+      // The function changed the directory's permissions. Its result is still valid.
+    }
+    this.temporary = '';
+    this.paths.clear();
+    this.placed.clear();
+  }
+}
+
+class Inputs {
+  home = process.cwd(); // the node removes this directory when the worker exits
+  /** Those of code that has outlived its call. */
+  leftover = new Copies();
   /** @type {Source | undefined} */
   downloads;
 
-  /** @param {string | undefined} directory */
-  constructor(directory) {
+  /** @param {string | undefined} directory @param {() => import('./call.cjs').AnyCall | undefined} running */
+  constructor(directory, running) {
     this.directory = directory;
+    this.running = running;
+  }
+
+  /** Those of the running call. A received file can outlast its call, for example in a durable function. */
+  get copies() {
+    const call = this.running();
+    return call ? (call.copies ??= new Copies()) : this.leftover;
   }
 
   /** Decodes arguments. @param {string} json @param {(values: any[]) => unknown} [isLazy] sees stored blobs as files, and reports whether they stay files @returns {any[]} */
@@ -94,27 +119,28 @@ class Inputs {
 
   /** @type {NonNullable<Source['path']>} */
   path(received) {
-    let path = this.paths.get(received);
+    const { copies } = this;
+    let path = copies.paths.get(received);
     if (path) return path;
-    this.temporary ||= fs.mkdtempSync(join(this.home, '.flow-call-'));
-    path = fs.mkdtempSync(`${this.temporary}/`);
+    copies.temporary ||= fs.mkdtempSync(join(this.home, '.flow-call-'));
+    path = fs.mkdtempSync(`${copies.temporary}/`);
     if (received instanceof File) this.place(received, (path = join(path, received.name || 'blob')));
     else for (const [relative, file] of received.files) this.place(file, join(path, checkRelative(relative)));
-    this.paths.set(received, path);
+    copies.paths.set(received, path);
     return path;
   }
 
   /** Includes the changes that the function has made. @type {NonNullable<Source['list']>} */
   list(received) {
-    const path = this.paths.get(received);
+    const path = this.copies.paths.get(received);
     if (!path || !fs.existsSync(path)) return undefined;
-    return new Map([...localDirectory(path).files].map(([relative, file]) => [relative, this.placed.get(stampOf(file.path)) ?? file]));
+    return new Map([...localDirectory(path).files].map(([relative, file]) => [relative, this.copies.placed.get(stampOf(file.path)) ?? file]));
   }
 
   /** @type {NonNullable<Source['changedPath']>} */
   changedPath(received) {
-    const path = this.paths.get(received);
-    return path && fs.existsSync(path) && !this.placed.has(stampOf(path)) ? path : undefined;
+    const path = this.copies.paths.get(received);
+    return path && fs.existsSync(path) && !this.copies.placed.has(stampOf(path)) ? path : undefined;
   }
 
   /** Creates a private copy of a file. @param {AnyFile} file @param {string} path */
@@ -128,21 +154,14 @@ class Inputs {
     fs.chmodSync(path, 0o644); // a copy has the mode of the stored blob, which is read-only
     const earlier = new Date(Date.now() - 2000); // so that even an immediate write changes the stamp
     fs.utimesSync(path, earlier, earlier);
-    this.placed.set(stampOf(path), file);
+    this.copies.placed.set(stampOf(path), file);
   }
 
-  /** Removes the paths of a call that has ended. */
-  release() {
-    if (!this.temporary) return;
-    try {
-      fs.rmSync(this.temporary, { recursive: true, force: true });
-    } catch {
-      // The function changed the directory's permissions. Its result is still valid.
-    }
-    this.temporary = '';
-    this.paths.clear();
-    this.placed.clear();
+  /** Removes the copies of a call that has ended. @param {import('./call.cjs').AnyCall} call */
+  release(call) {
+    call.copies?.remove();
+    this.leftover.remove();
   }
 }
 
-module.exports = { Inputs };
+module.exports = { Copies, Inputs };

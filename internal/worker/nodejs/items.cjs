@@ -1,5 +1,5 @@
 'use strict';
-// Sends the items and checkpoints of the running call.
+// Sends the items and checkpoints of running calls.
 
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const pipe = require('./pipe.cjs');
@@ -9,7 +9,7 @@ const { draft, encodeStored, send } = require('./stored.cjs');
 const WINDOW_FRAMES = 128;
 const WINDOW_BYTES = 256 << 10;
 
-/** @typedef {import('./runner.cjs').AnyRunner} Runner */
+/** @typedef {import('./call.cjs').AnyCall} Call */
 
 /** The items of one attempt. */
 class Stream {
@@ -17,10 +17,9 @@ class Stream {
   frames = 0;
   bytes = 0;
 
-  /** @param {Runner} runner */
-  constructor(runner) {
-    this.runner = runner;
-    this.seq = runner.requests.seq;
+  /** @param {Call} call */
+  constructor(call) {
+    this.call = call;
   }
 
   /** Runs a generator to its end, and returns its return value. @param {() => any} start */
@@ -30,9 +29,9 @@ class Stream {
     try {
       for (;;) {
         const { done, value } = await iterator.next();
-        if (done || this.runner.log.seq !== this.seq) return value;
-        if (this.write(encodeStored(this.runner, value, 'item'))) await this.runner.appended();
-        this.runner.aborts.signal.throwIfAborted();
+        if (done || this.call.ended) return value;
+        if (this.write(encodeStored(this.call, value, 'item'))) await this.call.response();
+        this.call.throwIfInterrupted();
       }
     } finally {
       await iterator.return?.(); // runs its finally blocks
@@ -41,7 +40,7 @@ class Stream {
 
   /** @param {string} checkpoint */
   checkpoint(checkpoint) {
-    if (this.pending && this.write('')) this.runner.requests.awaitAppended();
+    if (this.pending && this.write('')) this.call.awaitResponse();
     this.pending = checkpoint;
   }
 
@@ -57,33 +56,32 @@ class Stream {
     this.bytes += Buffer.byteLength(item) + Buffer.byteLength(checkpoint);
     const waits = ++this.frames === WINDOW_FRAMES || this.bytes >= WINDOW_BYTES;
     if (waits) this.frames = this.bytes = 0;
-    pipe.writeAppend(this.seq, waits, checkpoint, item);
+    pipe.writeAppend(this.call.seq, waits, checkpoint, item);
     return waits;
   }
 }
 
-/** Adds an item to the running turn or attempt. @param {Runner} runner @param {import('./strays.cjs').Origin} origin @param {unknown} value */
+/** Adds an item to the running turn or attempt. @param {import('./runner.cjs').AnyRunner} runner @param {import('./strays.cjs').Origin} origin @param {unknown} value */
 function emit(runner, origin, value) {
-  if (origin.execution) {
+  const { call, execution } = origin;
+  if (execution) {
     const item = draft(runner, value, 'item');
-    return origin.execution.emit(Buffer.byteLength(item.text), () => send(runner, item));
+    return execution.emit(Buffer.byteLength(item.text), () => send(execution.call, item));
   }
   if (origin.scope) throw new TypeError('an actor method cannot emit items; return them, or add @durable to the method');
-  if (runner.log.seq !== origin.seq) throw new Error('the call has already ended');
-  const stream = origin.stream ?? (origin.emitted ??= new Stream(runner));
-  if (!stream.append(encodeStored(runner, value, 'item'), '')) return;
-  runner.requests.awaitAppended();
-  runner.receive?.(); // this may have read the frame that a generator is waiting for
+  if (!call || call.ended) throw new Error('the call has already ended');
+  const stream = origin.stream ?? (origin.emitted ??= new Stream(call));
+  if (stream.append(encodeStored(call, value, 'item'), '')) call.awaitResponse();
 }
 
-/** Stores a checkpoint of the running call. @param {Runner} runner @param {import('./strays.cjs').Origin} origin @param {unknown} value */
-function checkpoint(runner, origin, value) {
-  if (origin.scope) throw new TypeError('an actor method or durable function cannot set a checkpoint');
-  if (runner.log.seq !== origin.seq) throw new Error('the call has already ended');
-  const text = encodeStored(runner, value, 'checkpoint');
-  if (origin.stream) return origin.stream.checkpoint(text);
-  pipe.writeAppend(origin.seq, true, text, '');
-  runner.requests.awaitAppended();
+/** Stores a checkpoint of a running call. @param {import('./strays.cjs').Origin} origin @param {unknown} value */
+function checkpoint({ call, scope, stream }, value) {
+  if (scope) throw new TypeError('an actor method or durable function cannot set a checkpoint');
+  if (!call || call.ended) throw new Error('the call has already ended');
+  const text = encodeStored(call, value, 'checkpoint');
+  if (stream) return stream.checkpoint(text);
+  pipe.writeAppend(call.seq, true, text, '');
+  call.awaitResponse();
 }
 
 module.exports = { Stream, checkpoint, emit };

@@ -22,7 +22,8 @@ const { exit } = process; // the runner replaces it
 function addProbe(runner) {
   runner.module.overrides['?defaults'] = (/** @type {string} */ method, /** @type {string} */ actorId) => {
     const scope = new Transaction(runner.module.findMethod(method)[0], actorId);
-    return runner.enter({ ...runner.origin(), scope }, () => new Activation(runner, scope)).state;
+    const call = /** @type {import('./call.cjs').AnyCall} */ (runner.running());
+    return runner.enter(call, { ...call.origin, scope }, () => new Activation(runner, scope)).state;
   };
 }
 
@@ -46,13 +47,13 @@ function debug() {
 /** @param {Hello} hello @param {InstanceType<typeof Module>} module @param {{active: boolean}} guard */
 async function serve(hello, module, guard) {
   const runner = new Runner(hello, module);
-  runner.log.add = (data) => pipe.writeAll(2, data);
+  runner.print = (fd, data) => pipe.writeAll(runner.running() ? 2 : fd, data);
   if (!hello.local.consent) runner.start = async () => void lifecycle.callHooks.splice(0);
   addProbe(runner);
   await runner.load();
   if (hello.local.debug) process.on('exit', debug());
   guard.active = !hello.local.consent;
-  runner.turn();
+  runner.scheduler.start();
 }
 
 async function main() {

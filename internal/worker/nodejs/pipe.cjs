@@ -9,8 +9,8 @@ const REQUESTS = 3;
 const ANSWERS = 4;
 const MAX_FRAME = (64 << 20) + (1 << 20);
 const PIECE = 64 << 10; // a pipe's capacity
-const [HELLO, STAYS, APPENDED] = [2, 4, 5];
-const [READ_MAP, MAP_PAGE] = [20, 20];
+const [RUN, HELLO, CANCEL, STAYS, OVERDUE] = [1, 2, 3, 4, 6]; // frames from the node
+const [SAID, WAITS, GOES, ALIVE, OUTPUT, READ_MAP] = [9, 10, 11, 18, 19, 20];
 const [READY, BEGUN, RESULT, DONE, LEFT, LEND, WANT, STRAY, CHANGES, APPEND, PROGRESS, BLOB, ARTIFACTS] = [1, 2, 3, 4, 5, 6, 7, 12, 13, 14, 15, 16, 17];
 const [OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS] = [1, 2, 5, 6, 7, 8, 9, 100, 101];
 const IDS = 36; // bytes of an id
@@ -18,6 +18,7 @@ const IDS = 36; // bytes of an id
 /**
  * Target is the part of a request that rarely changes between calls, so it is parsed once.
  * @typedef {{bytes: Buffer, attempt: string, name: string, socket: string, trace: string, traceState: string, tries: number, crashes: number, lost: number, maxRetries: number}} Target
+ * @typedef {{seq: number, id: string, tracking: string, target: Target, stays: boolean, arguments: string}} Request the node will not recall one that stays; its arguments are a JSON array of the positional ones, followed by an object of the named ones
  * @typedef {{started: number, ended: number, outcome: number, result: string, log: Buffer, texts: Buffer[], changes?: string}} Answer times are microseconds
  */
 
@@ -57,31 +58,37 @@ function readHello() {
   return JSON.parse(frame.toString('utf8', 1));
 }
 
-const [SEQ, CALL, TRACKING, TARGET] = [5, 13, 13 + IDS, 13 + 2 * IDS + 4]; // field offsets in a request
+const [SEQ, CALL, TARGET] = [5, 13, 13 + 2 * IDS + 4]; // field offsets in a request
 
 // Buffer's methods validate their arguments, which is slow. DataView's compile to single
 // instructions.
 const viewOf = (/** @type {Buffer} */ data) => new DataView(data.buffer, data.byteOffset, data.length);
 
-/** Reports whether a frame responds to one that a call has sent. @param {number} type */
-const isResponse = (type) => type === APPENDED || type === MAP_PAGE;
-
-/** Received requests, parsed in place. The fields describe the one that was taken last. */
+/** Receives the node's frames. */
 class Requests {
-  constructor() {
+  /** @param {(type: number, seq: number, body: string) => void} handle receives every frame that is not a call */
+  constructor(handle) {
+    this.handle = handle;
+    /** The calls that have not started, as two stacks, since shift() is slow in a long array. @type {Request[]} */
+    this.newer = [];
+    /** The oldest is last. @type {Request[]} */
+    this.older = [];
     this.usual = Buffer.alloc(2 * PIECE);
     this.data = this.usual;
     this.view = viewOf(this.data);
-    // The current call spans begin to end, and its arguments start at values. The buffered data
-    // ends at filled.
-    this.begin = this.values = this.end = this.filled = 0;
-    this.seq = 0;
-    /** The IDs of the current call, by their offset, if its frame may have been overwritten. @type {Record<number, string> | null} */
-    this.pinned = null;
-    this.stays = false; // the node will not recall it
-    this.response = ''; // the body of the frame that takeAppended() has removed
-    /** @type {Target} */
+    this.end = this.filled = 0; // the bytes that are not parsed yet span end to filled
+    /** That of the last call. @type {Target} */
     this.target = { bytes: Buffer.alloc(0), attempt: '', name: '', socket: '', trace: '', traceState: '', tries: 0, crashes: 0, lost: 0, maxRetries: 0 };
+  }
+
+  isEmpty() {
+    return !this.older.length && !this.newer.length;
+  }
+
+  /** Removes and returns the oldest call. */
+  take() {
+    if (!this.older.length && this.newer.length) [this.older, this.newer] = [this.newer.reverse(), this.older];
+    return this.older.pop();
   }
 
   /** Waits for more bytes. Returns false if the node has closed the pipe. */
@@ -89,7 +96,17 @@ class Requests {
     this.makeRoom();
     const bytes = fs.readSync(REQUESTS, this.data, this.filled, PIECE, null);
     this.filled += bytes;
+    this.parse();
     return bytes > 0;
+  }
+
+  /** Is like read, but also works after listen. It may then return without new bytes. */
+  readBlocking() {
+    try {
+      if (!this.read()) exit(0);
+    } catch (error) {
+      pauseIfBusy(error);
+    }
   }
 
   /** Switches to reading through the event loop. @param {() => void} came is called after each chunk */
@@ -98,95 +115,49 @@ class Requests {
     const callback = (/** @type {number} */ bytes) => {
       this.makeRoom();
       this.filled += buffer.copy(this.data, this.filled, 0, bytes);
+      this.parse();
       came();
       return true;
     };
     const options = { fd: REQUESTS, readable: true, writable: false, onread: { buffer, callback } };
-    return new Socket(options);
+    return new Socket(options).on('end', () => exit(0));
   }
 
-  /** Reserves space for the rest of the next frame and one more chunk. It invalidates the current call. */
+  /** Reserves space for the rest of the next frame and one more chunk. */
   makeRoom() {
     const left = this.filled - this.end;
     const size = left < 4 ? 1 : this.view.getUint32(this.end);
     if (size < 1 || size > MAX_FRAME) throw new Error(`the node sent a frame of ${size} bytes, which is not a valid size`);
-    const room = Math.max(4 + size, left) + PIECE; // several frames are left while a call waits for an appended frame
+    const room = Math.max(4 + size, left) + PIECE; // several frames are left if handle reads too
     if (!this.end && room <= this.data.length) return;
-    const data = room > this.usual.length ? Buffer.allocUnsafe(left > 4 + size ? 2 * room : room) : this.usual;
+    const data = room > this.usual.length ? Buffer.allocUnsafe(room) : this.usual;
     if (left) this.data.copy(data, 0, this.end, this.filled);
     if (data !== this.data) this.view = viewOf((this.data = data));
-    this.begin = this.end = 0;
+    this.end = 0;
     this.filled = left;
   }
 
-  /** Takes the next call, if its frame is complete. @returns {boolean} */
-  take() {
-    const { view, end: at } = this;
-    if (at + 4 > this.filled || at + 4 + view.getUint32(at) > this.filled) return false;
-    if (isResponse(view.getUint8(at + 4))) {
-      this.end += 4 + view.getUint32(at); // its call has ended
-      return this.take();
-    }
-    this.begin = at;
-    this.pinned = null;
-    this.stays = view.getUint8(at + 4) === STAYS;
-    this.values = at + TARGET + view.getUint32(at + TARGET - 4);
-    this.end = at + 4 + view.getUint32(at);
-    this.seq = view.getUint32(at + SEQ) * 2 ** 32 + view.getUint32(at + SEQ + 4); // stays below 2**53 for a worker's lifetime
-    const { bytes } = this.target;
-    let same = bytes.length === this.values - at - TARGET;
-    for (let i = 0; same && i < bytes.length; i++) same = bytes[i] === this.data[at + TARGET + i];
-    if (!same) this.target = targetOf(Buffer.from(this.data.subarray(at + TARGET, this.values)));
-    return true;
-  }
-
-  /** Copies the current call's IDs, so that they survive further reads. */
-  pin() {
-    this.pinned ??= { [CALL]: this.call, [TRACKING]: this.tracking };
-  }
-
-  /** Removes the current call's appended frame or page, and reports whether it has arrived. Other frames stay. */
-  takeAppended() {
-    const { view } = this;
-    for (let at = this.end, next; at + 4 <= this.filled && (next = at + 4 + view.getUint32(at)) <= this.filled; at = next) {
-      if (!isResponse(view.getUint8(at + 4)) || Number(view.getBigUint64(at + SEQ)) !== this.seq) continue;
-      this.response = this.data.toString('utf8', at + SEQ + 8, next);
-      this.data.copyWithin(at, next, this.filled);
-      this.filled -= next - at;
-      return true;
-    }
-    return false;
-  }
-
-  /** Blocks until the current call's appended frame arrives. */
-  awaitAppended() {
-    this.pin();
-    while (!this.takeAppended()) {
-      try {
-        if (!this.read()) exit(0);
-      } catch (error) {
-        pauseIfBusy(error);
+  /** Parses the frames that are complete. */
+  parse() {
+    while (this.end + 4 <= this.filled) {
+      const { data, view, end: at } = this;
+      const end = at + 4 + view.getUint32(at);
+      if (end > this.filled) return;
+      this.end = end;
+      const type = view.getUint8(at + 4);
+      const seq = view.getUint32(at + SEQ) * 2 ** 32 + view.getUint32(at + SEQ + 4); // stays below 2**53 for a worker's lifetime
+      if (type !== RUN && type !== STAYS) {
+        this.handle(type, seq, data.toString('utf8', at + SEQ + 8, end));
+        continue;
       }
+      const values = at + TARGET + view.getUint32(at + TARGET - 4);
+      const { bytes } = this.target;
+      let same = bytes.length === values - at - TARGET;
+      for (let i = 0; same && i < bytes.length; i++) same = bytes[i] === data[at + TARGET + i];
+      if (!same) this.target = targetOf(Buffer.from(data.subarray(at + TARGET, values)));
+      const ids = data.toString('latin1', at + CALL, at + CALL + 2 * IDS);
+      this.newer.push({ seq, id: ids.slice(0, IDS), tracking: ids.slice(IDS), target: this.target, stays: type === STAYS, arguments: data.toString(undefined, values, end) });
     }
-  }
-
-  /** An id of the call; empty when none is taken. @param {number} at */
-  id(at) {
-    if (this.pinned) return this.pinned[at];
-    return this.end ? this.data.toString('latin1', this.begin + at, this.begin + at + IDS) : '';
-  }
-
-  get call() {
-    return this.id(CALL);
-  }
-
-  get tracking() {
-    return this.id(TRACKING);
-  }
-
-  /** A JSON array of the positional arguments, followed by an object of the named ones. */
-  get arguments() {
-    return this.data.toString(undefined, this.values, this.end);
   }
 }
 
@@ -196,6 +167,35 @@ function targetOf(bytes) {
   const behindName = 14 + bytes.readUInt16BE(4);
   const [socket, trace = '', traceState = ''] = bytes.toString('utf8', behindName).split('\0'); // only a traced call has the last two
   return { bytes, attempt: String(bytes.readUInt32BE(0)), name: bytes.toString('utf8', 14, behindName), socket, trace, traceState, tries, crashes, lost, maxRetries };
+}
+
+const held = Buffer.allocUnsafeSlow(PIECE); // frames that wait for flush
+let heldSize = 0;
+let isBatching = false;
+
+/** Sends the frames of earlier batches. */
+function flush() {
+  const size = heldSize;
+  heldSize = 0;
+  writeAll(ANSWERS, held, size);
+}
+
+/** Holds the frames that a function writes, until the next flush or the next frame outside a batch. @param {() => void} write */
+function batch(write) {
+  isBatching = true;
+  try {
+    write();
+  } finally {
+    isBatching = false;
+  }
+}
+
+/** @param {Buffer} data */
+function send(data, size = data.length) {
+  if (heldSize + size > held.length) flush();
+  if (size > held.length || (!heldSize && !isBatching)) return writeAll(ANSWERS, data, size);
+  heldSize += data.copy(held, heldSize, 0, size);
+  if (!isBatching) flush();
 }
 
 const small = Buffer.alloc(4096); // reused for most responses
@@ -215,7 +215,7 @@ function writeBegun(begins, seq) {
   head.setUint32(0, 9);
   small[4] = begins ? BEGUN : LEFT;
   put(5, seq, 1);
-  writeAll(ANSWERS, small, 13);
+  send(small, 13);
 }
 
 /** Sends a call's outcome, and whether the next call starts. @param {number} seq @param {Answer} answer @param {boolean} next */
@@ -230,22 +230,18 @@ function writeAnswer(seq, answer, next) {
   if (plain && result.length < 1000) {
     const size = RESULT_HEAD + small.write(result, RESULT_HEAD); // fits, since a character takes at most three bytes
     head.setUint32(0, size - 4);
-    return writeAll(ANSWERS, small, size);
+    return send(small, size);
   }
   const parts = [Buffer.from(result), log, ...texts];
   small[RESULT_HEAD] = answer.outcome;
   for (let i = 0; i < 7; i++) head.setUint32(RESULT_HEAD + 1 + 4 * i, parts[i]?.length ?? 0);
   const frame = Buffer.concat([small.subarray(0, plain ? RESULT_HEAD : DONE_HEAD), ...parts]);
   frame.writeUInt32BE(frame.length - 4);
-  writeAll(ANSWERS, frame);
+  send(frame);
 }
 
 /** Reports an uncaught error that fails no call. @param {string} call the id of its origin, or empty @param {Buffer} text */
-function writeStray(call, text) {
-  const frame = Buffer.concat([Buffer.of(0, 0, 0, 0, STRAY), Buffer.from(call.padEnd(IDS), 'latin1'), text]);
-  frame.writeUInt32BE(frame.length - 4);
-  writeAll(ANSWERS, frame);
-}
+const writeStray = (call, text) => writeText(STRAY, Buffer.concat([Buffer.from(call.padEnd(IDS), 'latin1'), text]));
 
 /** @param {number} type @param {number} seq @param {...Buffer} parts */
 function writeFrame(type, seq, ...parts) {
@@ -253,7 +249,7 @@ function writeFrame(type, seq, ...parts) {
   put(5, seq, 1);
   const frame = Buffer.concat([small.subarray(0, 13), ...parts]);
   frame.writeUInt32BE(frame.length - 4);
-  writeAll(ANSWERS, frame);
+  send(frame);
 }
 
 /** Sends what a call commits with its end. @param {number} seq @param {string} json */
@@ -272,8 +268,8 @@ function writeBlob(seq, number, last, parts) {
   put(5, seq, 1);
   head.setUint32(13, number);
   small[17] = last ? 1 : 0;
-  writeAll(ANSWERS, small, BLOB_HEAD);
-  for (const part of parts) writeAll(ANSWERS, part);
+  send(small, BLOB_HEAD);
+  for (const part of parts) send(part);
 }
 
 /** Sends the handles of a call's artifacts. @param {number} seq @param {string} json */
@@ -286,17 +282,40 @@ function writeAppend(seq, waits, checkpoint, item) {
   writeFrame(APPEND, seq, header, Buffer.from(checkpoint + item));
 }
 
-/** @param {string} manifest of an app, or empty */
-function writeReady(manifest) {
-  const frame = Buffer.concat([Buffer.of(0, 0, 0, 0, READY), Buffer.from(manifest)]);
+/** Sends a frame without a sequence number. @param {number} type @param {Buffer} body */
+function writeText(type, body) {
+  const frame = Buffer.concat([Buffer.of(0, 0, 0, 0, type), body]);
   frame.writeUInt32BE(frame.length - 4);
-  writeAll(ANSWERS, frame);
+  send(frame);
 }
 
-const writeLend = () => writeAll(ANSWERS, Buffer.from([0, 0, 0, 1, LEND]));
-const writeWant = () => writeAll(ANSWERS, Buffer.from([0, 0, 0, 1, WANT]));
+/** @param {string} manifest of an app, or empty */
+const writeReady = (manifest) => writeText(READY, Buffer.from(manifest));
+
+/** Sends output that belongs to no running call. @param {Buffer} text */
+const writeOutput = (text) => writeText(OUTPUT, text);
+
+/** Sends a concurrent call's last progress report and its new output. @param {number} seq @param {Buffer} report @param {Buffer} text */
+function writeSaid(seq, report, text) {
+  const size = Buffer.alloc(4);
+  size.writeUInt32BE(report.length);
+  writeFrame(SAID, seq, size, report, text);
+}
+
+/** Reports that a concurrent call waits for another, without blocking the event loop. @param {number} seq */
+const writeWaits = (seq) => writeFrame(WAITS, seq, Buffer.of(0));
+
+/** Reports that it continues. @param {number} seq */
+const writeGoes = (seq) => writeFrame(GOES, seq);
+
+/** Responds to an overdue frame, to show that the event loop is not blocked. @param {number} seq */
+const writeAlive = (seq) => writeFrame(ALIVE, seq);
+
+const writeLend = () => send(Buffer.from([0, 0, 0, 1, LEND]));
+const writeWant = () => send(Buffer.from([0, 0, 0, 1, WANT]));
 
 module.exports = {
-  REQUESTS, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS,
-  Requests, readAll, readHello, writeAll, writeBegun, writeAnswer, writeAppend, writeArtifacts, writeBlob, writeChanges, writeMapRead, writeProgress, writeStray, writeReady, writeLend, writeWant,
+  REQUESTS, CANCEL, OVERDUE, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS,
+  Requests, batch, flush, readAll, readHello, writeAll, writeBegun, writeAnswer, writeAppend, writeArtifacts, writeBlob, writeChanges, writeMapRead, writeProgress, writeStray, writeReady, writeLend, writeWant,
+  writeAlive, writeGoes, writeOutput, writeSaid, writeWaits,
 };

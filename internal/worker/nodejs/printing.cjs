@@ -1,35 +1,26 @@
 'use strict';
 // Captures standard output and standard error as the running call's log.
 
-const { marked } = require('./marks.cjs');
-const { writeAll } = require('./pipe.cjs');
-
 const NEWLINE = 10;
 const NONE = Buffer.alloc(0);
 /** messages/log.go reads it. @param {number} bytes */
 const leftOut = (bytes) => Buffer.from(`... ${bytes} bytes of what was printed are left out here ...\n`);
+const NOTE_SIZE = leftOut(0).length + 20;
 
-/** The running call's output. Beyond the limit, only its start and end are kept. */
+/** A call's output. Beyond the limit, only its start and end are kept. */
 class Log {
-  /** @param {number} bound @param {{add(seq: number, printed: number, data: Uint8Array): void}} live */
-  constructor(bound, live) {
+  /** @param {number} bound */
+  constructor(bound) {
     this.bound = bound;
-    this.live = live;
-    this.half = (bound - leftOut(0).length - 20) >> 1;
-    /** The running call's sequence number, or null. @type {number | null} */
-    this.seq = null;
+    this.half = (bound - NOTE_SIZE) >> 1;
     /** The whole output, or its end. @type {Buffer[]} */
     this.parts = [];
-    this.begin = Buffer.alloc(0);
+    this.begin = NONE;
     this.size = this.kept = 0;
-    this.muted = false; // during a replay
-    this.mark = ''; // the metadata of the record that the console is writing
   }
 
   /** @param {Buffer} data */
   add(data) {
-    if (this.seq === null || this.muted || !data.length) return;
-    this.live.add(this.seq, this.size, data);
     this.parts.push(data);
     this.size += data.length;
     this.kept += data.length;
@@ -54,7 +45,7 @@ class Log {
     return this.take();
   }
 
-  /** Returns the call's log, and resets it for the next call. */
+  /** Returns the log, and empties it. */
   take() {
     if (!this.size) return NONE;
     if (this.size > this.bound) this.drop();
@@ -64,7 +55,7 @@ class Log {
       text = Buffer.concat([begin, leftOut(this.size - begin.length - end.length), end]);
     }
     this.parts = [];
-    this.begin = Buffer.alloc(0);
+    this.begin = NONE;
     this.size = this.kept = 0;
     return text;
   }
@@ -77,13 +68,12 @@ function wholeLines(begin, end) {
   return [last > begin.length / 2 ? begin.subarray(0, last) : Buffer.concat([begin, Buffer.of(NEWLINE)]), first > 0 && first < end.length / 2 ? end.subarray(first) : end];
 }
 
-/** Redirects a stream to the log while a call runs. @param {NodeJS.WriteStream} stream @param {number} fd @param {Log} log */
-function capture(stream, fd, log) {
+/** Redirects a stream. @param {NodeJS.WriteStream} stream @param {(data: Buffer) => void} print */
+function capture(stream, print) {
   /** @param {string | Uint8Array} chunk @param {any} [encoding] @param {any} [done] */
   const write = (chunk, encoding, done) => {
     const data = typeof chunk === 'string' ? Buffer.from(chunk, typeof encoding === 'string' ? /** @type {BufferEncoding} */ (encoding) : 'utf8') : Buffer.from(chunk);
-    if (log.seq === null) writeAll(fd, data); // during import, or from code that outlived its call
-    else log.add(log.mark ? marked(log.mark, data) : data);
+    print(data);
     const told = typeof encoding === 'function' ? encoding : done;
     if (told) told();
     return true;

@@ -4,8 +4,6 @@
 const process = require('node:process'); // the global is a getter
 const { syncBuiltinESMExports } = require('node:module');
 
-/** @typedef {InstanceType<typeof import('./pipe.cjs').Requests>} Request */
-
 const real = process.env;
 
 /** Dates follow TZ of the real environment (https://nodejs.org/api/cli.html#tz). @param {string | undefined} zone */
@@ -20,11 +18,10 @@ function setZone(zone) {
  * ones. So process.env is replaced with a separate object, which child processes also inherit.
  */
 class Variables {
-  constructor() {
-    /** @type {Request | null} */
-    this.request = null;
-    /** Replaces the request's call ID during a replay. @type {string | undefined} */
-    this.call = undefined;
+  /** @param {() => import('./call.cjs').AnyCall | undefined} call returns the current call @param {() => string | undefined} durable returns the ID of the durable function that is running, which a step may be replaying */
+  constructor(call, durable) {
+    this.call = call;
+    this.durable = durable;
     /** @type {Record<string, string | undefined>} */
     this.now = { ...process.env };
     this.first = this.now;
@@ -58,17 +55,16 @@ class Variables {
   /** Sets the variables that identify the running call. Few functions use them, so they are parsed on demand. */
   name() {
     const names = {
-      FLOW_CALL: () => this.call ?? this.request?.call,
-      FLOW_TRACKING: () => this.request?.tracking,
-      FLOW_ATTEMPT: () => this.request?.target.attempt,
-      FLOW_SOCKET: () => this.request?.target.socket,
+      FLOW_CALL: () => this.durable() ?? this.call()?.id,
+      FLOW_TRACKING: () => this.call()?.tracking,
+      FLOW_ATTEMPT: () => this.call()?.target.attempt,
+      FLOW_SOCKET: () => this.call()?.target.socket,
     };
     for (const [name, get] of Object.entries(names)) Object.defineProperty(this.now, name, { get, enumerable: true, configurable: true });
   }
 
-  /** Resets the variables for a new call. @param {Request} request */
-  show(request) {
-    this.request = request;
+  /** Undoes the changes of earlier calls. */
+  reset() {
     if (this.changed) {
       for (const name of Object.keys(this.now)) delete this.now[name];
       Object.assign(this.now, this.first);

@@ -19,6 +19,7 @@ const PLACEHOLDERS = new RegExp(`${PLACEHOLDER}[\\da-f]{64}`, 'g');
  * @typedef {import('elasticcode/lib/tags.cjs').Content} Content
  * @typedef {import('elasticcode/lib/files.cjs').Handle} Handle
  * @typedef {import('./runner.cjs').AnyRunner} Runner
+ * @typedef {import('./call.cjs').AnyCall} Call
  * @typedef {{text: string, contents: Map<string, Content>}} Draft JSON, and the content for each placeholder in it
  */
 
@@ -94,7 +95,7 @@ class Originals {
 function draft(runner, value, what, originals, loaded = false) {
   /** @param {number | undefined} maxInline */
   const write = (maxInline) => {
-    const outgoing = { ...runner.blobs.outgoing(false), maxInline };
+    const outgoing = { ...runner.blobs.outgoing(undefined, false), maxInline };
     const find = originals?.finder();
     /** @type {Draft['contents']} */
     const contents = new Map();
@@ -120,14 +121,14 @@ function draft(runner, value, what, originals, loaded = false) {
 /** @param {Draft} draft */
 const hasStoredBlobs = ({ text, contents }) => contents.size > 0 || text.includes(`"$flow.blob":"${BLOB_PATH}`);
 
-/** Sends the new blobs of a draft, and returns its JSON. @param {Runner} runner @param {Draft} draft */
-function send(runner, { text, contents }) {
+/** Sends the new blobs of a draft, and returns its JSON. @param {Call} call @param {Draft} draft */
+function send(call, { text, contents }) {
   if (!contents.size) return text;
-  const urls = new Map([...contents].map(([placeholder, content]) => [placeholder, runner.blobs.store(content)['$flow.blob']]));
+  const urls = new Map([...contents].map(([placeholder, content]) => [placeholder, call.runner.blobs.store(call, content)['$flow.blob']]));
   return text.replace(PLACEHOLDERS, (placeholder) => urls.get(placeholder) ?? placeholder);
 }
 
-/** Returns the JSON of a checkpoint or an item, and sends its new blobs. @param {Runner} runner @param {unknown} value @param {string} what */
-const encodeStored = (runner, value, what) => send(runner, draft(runner, value, what));
+/** Returns the JSON of a checkpoint or an item, and sends its new blobs. @param {Call} call @param {unknown} value @param {string} what */
+const encodeStored = (call, value, what) => send(call, draft(call.runner, value, what));
 
 module.exports = { Originals, draft, encodeStored, hasStoredBlobs, send };

@@ -12,7 +12,7 @@ const MAX_REPORT = 4096; // bytes
 /**
  * The call that started some code. Methods and durable functions have a scope, and generators a stream.
  * @typedef {object} Origin
- * @property {number} seq
+ * @property {import('./call.cjs').AnyCall} [call] absent in a durable function, which outlives its attempts
  * @property {string} id
  * @property {InstanceType<typeof import('./transaction.cjs').Transaction>} [scope]
  * @property {InstanceType<typeof import('./execution.cjs').Execution>} [execution]
@@ -24,7 +24,7 @@ const MAX_REPORT = 4096; // bytes
 
 class Strays {
   constructor() {
-    /** The call whose code is running. It follows promises and callbacks. @type {AsyncLocalStorage<Origin>} */
+    /** The call whose code is running. It follows promises and callbacks. @type {AsyncLocalStorage<Origin | undefined>} */
     this.origin = new AsyncLocalStorage();
     this.minute = 0;
     this.reports = 0;
@@ -35,11 +35,11 @@ class Strays {
    *
    * An exception in an I/O callback can be related even if an earlier call is its origin: that call may have opened
    * a pooled connection. If it were ignored, the waiting call would never end.
-   * @param {string} kind as passed to the uncaughtException event @param {number | null} waiting its sequence number
+   * @param {string} kind as passed to the uncaughtException event @param {import('./call.cjs').AnyCall | null} waiting
    */
   unrelated(kind, waiting) {
     const origin = this.origin.getStore();
-    if (origin && origin.seq === waiting) return false;
+    if (origin?.call === waiting) return false;
     if (kind === 'unhandledRejection' || origin?.execution) return true; // a replay could not repeat the failure
     return origin !== undefined && (waiting === null || ['Timeout', 'Immediate'].includes(executionAsyncResource().constructor?.name));
   }

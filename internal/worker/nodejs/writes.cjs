@@ -41,10 +41,9 @@ class Writes {
   /** The map of each read in flight. @type {string[]} */
   pending = [];
 
-  /** @param {import('./runner.cjs').AnyRunner} runner @param {any} instance @param {string[]} declared @param {Context} context @param {string} tag */
-  constructor(runner, instance, declared, { kind, state = {}, maps = [] }, tag) {
-    this.runner = runner;
-    this.seq = runner.requests.seq;
+  /** @param {import('./call.cjs').AnyCall} call @param {any} instance @param {string[]} declared @param {Context} context @param {string} tag */
+  constructor(call, instance, declared, { kind, state = {}, maps = [] }, tag) {
+    this.call = call;
     this.instance = instance;
     this.declared = declared;
     this.stored = maps;
@@ -69,15 +68,14 @@ class Writes {
 
   /** Sends a read after the earlier ones, and returns its page. @param {string} name @param {string} query */
   read(name, query) {
-    const { runner } = this;
+    const { call } = this;
     this.pending.push(name);
     const page = Promise.resolve(this.reading).then(async () => {
-      if (runner.log.seq !== this.seq || !runner.interrupt) throw new Error('a StoredMap cannot be read after the method has ended; await each read');
-      const { signal } = runner.aborts;
-      signal.throwIfAborted();
-      pipe.writeMapRead(this.seq, query);
-      const text = await runner.appended();
-      signal.throwIfAborted();
+      if (!call.fail) throw new Error('a StoredMap cannot be read after the method has ended; await each read');
+      call.throwIfInterrupted();
+      pipe.writeMapRead(call.seq, query);
+      const text = await call.response();
+      call.throwIfInterrupted();
       const received = decode(text);
       if (received.error) throw new BadResult(received.error);
       return received;
