@@ -265,6 +265,7 @@ func (a *agent) begin(c actor.Context) {
 	a.waiting = map[string]int{}
 	a.builds = newBuilder(a.system, c.Self(), a.config.Environments, a.workers)
 	a.builds.onLoad = a.config.OnLoad
+	a.builds.templates, _ = a.config.Workers.(Templates)
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.renew(c)
 	a.beat(c)

@@ -68,7 +68,7 @@ func (a *agent) recordPackages() bool {
 }
 
 // buildProblems returns the failures of the serving code that this node prepares, followed by the
-// warnings about serving and pinned code.
+// warnings about serving and pinned code, and the reasons why workers are not forked.
 func (a *agent) buildProblems(now *Assignments) []*messages.BuildProblem {
 	if !a.storesCode() {
 		return nil
@@ -78,9 +78,12 @@ func (a *agent) buildProblems(now *Assignments) []*messages.BuildProblem {
 		processors = append(processors, d.Processor)
 	}
 	slices.SortFunc(processors, func(x, y *messages.Object) int { return cmp.Compare(x.Id, y.Id) })
-	var failures, warnings []*messages.BuildProblem
+	var failures, warnings, notes []*messages.BuildProblem
 	for _, o := range slices.CompactFunc(processors, func(x, y *messages.Object) bool { return x.Id == y.Id }) {
 		e := a.builds.known[environmentOf(o)]
+		if e != nil && e.unforked != "" {
+			notes = append(notes, &messages.BuildProblem{Processor: o.Id, Unforked: true, Message: e.unforked})
+		}
 		if e == nil || e.isExternal() {
 			continue
 		}
@@ -93,7 +96,7 @@ func (a *agent) buildProblems(now *Assignments) []*messages.BuildProblem {
 			warnings = append(warnings, &messages.BuildProblem{Processor: o.Id, Message: text})
 		}
 	}
-	all := slices.Concat(failures, warnings)
+	all := slices.Concat(failures, warnings, notes)
 	for _, problem := range all {
 		problem.Message = strings.ToValidUTF8(problem.Message[max(0, len(problem.Message)-maxProblem):], "")
 	}

@@ -61,6 +61,7 @@ type environment struct {
 	tried       bool               // a worker must have started with it
 	warm        *prestarted        // the worker of its trial; nil: there is none
 	manifest    *messages.Manifest // of an app, from that worker
+	unforked    string             // why that worker was not forked
 	building    bool
 	ready       bool
 	failed      int    // times; it counts as failed until a build works
@@ -76,6 +77,7 @@ type environment struct {
 type builder struct {
 	environments Environments
 	workers      Workers
+	templates    Templates // nil if no worker is ever forked
 	agent        *actor.PID
 	system       *actors.System
 	known        map[environmentKey]*environment
@@ -91,6 +93,7 @@ type (
 		environment *environment
 		result      messages.Environment
 		tried       *prestarted // the worker that has started with it; nil: none has
+		unforked    string      // why that worker was not forked
 		err         error
 	}
 	rebuild struct {
@@ -209,6 +212,9 @@ func (b *builder) build(e *environment) {
 	b.system.Go(func() {
 		result, err := b.environments.Prepare(withProcessor(ctx, e.key.processor), e.processor, progress)
 		result.Processor, result.Resources = e.key.processor, resourceRequest(e.key, e.processor)
+		if result.Code = e.key.code(); err == nil {
+			b.retain(ctx, result)
+		}
 		var worker *prestarted
 		keep := false
 		if err == nil && e.isExternal() {
@@ -222,15 +228,16 @@ func (b *builder) build(e *environment) {
 			}
 			worker, err = try(ctx, b.workers, env)
 		}
+		unforked := ""
 		if worker != nil { // here, since an agent that ends never hears of it
 			context.AfterFunc(ctx, worker.drop)
-			if !keep {
+			if unforked = b.unforked(result); !keep {
 				b.system.After(trialStays, worker.drop)
 			}
 		} else {
 			cancel()
 		}
-		b.system.Tell(b.agent, &prepared{b, e, result, worker, err})
+		b.system.Tell(b.agent, &prepared{b, e, result, worker, unforked, err})
 	})
 }
 
@@ -244,6 +251,7 @@ func (b *builder) finish(m *prepared) {
 	e.building = false
 	if m.err == nil {
 		e.ready, e.failed, e.environment, e.warm = true, 0, m.result, m.tried
+		e.unforked = m.unforked
 		if m.tried != nil && m.tried.loaded.Manifest != nil {
 			e.manifest = m.tried.loaded.Manifest
 			e.manifest.Revision = e.processor.AppRevision()

@@ -54,6 +54,7 @@ func (s *slot) prepareOlder(self *actor.PID, l *lease) (ready bool) {
 		m := &olderReady{lease: l, code: code}
 		code.environment, m.err = s.code.Prepare(withProcessor(session, code.key.processor), p, func(string) {})
 		code.environment.Processor, code.environment.Resources = code.key.processor, resourceRequest(code.key, p)
+		code.environment.Code = code.key.code()
 		s.system.Tell(self, m)
 	})
 	return false

@@ -27,9 +27,18 @@ func try(ctx context.Context, workers Workers, env messages.Environment) (*prest
 	}
 	limited, cancel := context.WithCancel(ctx)
 	defer cancel()
-	limit := time.AfterFunc(trialLimit, cancel)
+	limit := time.AfterFunc(importLimit(env), cancel)
 	defer limit.Stop()
 	return awaitImport(limited, workers, env, limit)
+}
+
+// importLimit returns the time limit of a trial. If a template finds forks unsafe, the worker imports the
+// app a second time.
+func importLimit(env messages.Environment) time.Duration {
+	if env.Concurrency > 0 && env.Language == messages.Python && env.App != "" {
+		return 2 * trialLimit
+	}
+	return trialLimit
 }
 
 // awaitImport starts a worker, and waits until it has imported its module or the context ends. limit
@@ -59,7 +68,7 @@ func awaitImport(limited context.Context, workers Workers, env messages.Environm
 		e.drop()
 	}
 	if limited.Err() != nil {
-		return nil, messages.Errorf(messages.Deadline, startWorkerOp, env.Module, "importing the module timed out after %v", trialLimit)
+		return nil, messages.Errorf(messages.Deadline, startWorkerOp, env.Module, "importing the module timed out after %v", importLimit(env))
 	}
 	return nil, messages.Errorf(messages.Invalid, startWorkerOp, env.Module, "%s", e.exit.why())
 }

@@ -327,6 +327,20 @@ func closeGroups(groupPaths string) {
 	}
 }
 
+// leave moves a process from a worker's group to the node's. Its memory stays charged to that group.
+func (g *Groups) leave(name string, pid int) error {
+	return moveToGroups(decodeGroupPaths(g.groupPaths(name), 1), pid)
+}
+
+func moveToGroups(dirs []string, pid int) error {
+	for _, dir := range dirs {
+		if err := write(dir, "cgroup.procs", strconv.Itoa(pid)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // enterGroup moves this process, with its threads, into a group.
 func enterGroup(dir string) error { return write(dir, "cgroup.procs", "0") }
 

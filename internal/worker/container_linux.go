@@ -259,7 +259,7 @@ func inside(argv []string) int {
 	for _, fd := range pipes {
 		unix.Close(int(fd))
 	}
-	status, _ := watch(pid, control, "")
+	status, _ := watch(pid, control, "", endDescendants)
 	if status.Signaled() {
 		return 128 + int(status.Signal())
 	}

@@ -37,7 +37,9 @@ func (l *Launcher) reapOrphans() {
 	defer l.mu.Unlock()
 	watchdogs := map[int]bool{}
 	for p := range l.running {
-		watchdogs[p.watchdog.Process.Pid] = true
+		if parent := p.parent.Load(); parent != nil {
+			watchdogs[parent.Pid] = true
+		}
 	}
 	for _, pid := range processes() {
 		if !watchdogs[pid] {

@@ -90,6 +90,8 @@ type hello struct {
 	Checked      bool     `json:"checked,omitempty"`   // replay every turn immediately, and forbid blocking I/O in turns
 	LogMarks     bool     `json:"log_marks,omitempty"` // mark log records as messages.SplitLog expects
 
+	Template bool `json:"template,omitempty"` // the process forks workers, and runs no calls
+
 	Blobs string `json:"blobs,omitempty"` // the directory with the input blobs of running calls
 
 	Root string `json:"root,omitempty"` // the working directory of functions; empty: the worker's own directory

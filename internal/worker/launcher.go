@@ -70,6 +70,8 @@ type Launcher struct {
 	shutdown time.Time // when the node interrupts running calls; zero until it is stopping
 	running  map[*Process]struct{}
 
+	templates templates
+
 	poolsMu sync.Mutex        // guards the remaining fields; mu is held while a process starts, which Join must not wait for
 	loops   map[string]*loops // by the code that they run
 	noJoins bool              // it is closed
@@ -232,7 +234,11 @@ func (l *Launcher) Start(ctx context.Context, env messages.Environment, events f
 	if l.closed {
 		return nil, messages.Errorf(messages.Unavailable, "start worker", env.Module, "the node is stopping")
 	}
-	p, err = l.start(ctx, env, debug, events)
+	if l.Forks(env) {
+		p, err = l.fork(env, events)
+	} else {
+		p, err = l.start(ctx, env, debug, events)
+	}
 	if err != nil {
 		return nil, err
 	}

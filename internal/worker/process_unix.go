@@ -35,11 +35,10 @@ type Process struct {
 	log      *slog.Logger
 	mark     mark
 	dir      string
-	apart    *Apart  // nil: it runs as the node does
-	leave    func()  // gives up what it has of the node's users
-	groups   *Groups // nil: nothing bounds it, but its engine if it runs in a container
-	pid      int
-	watchdog *exec.Cmd
+	apart    *Apart        // nil: it runs as the node does
+	leave    func()        // gives up what it has of the node's users
+	groups   *Groups       // nil: nothing bounds it, but its engine if it runs in a container
+	watchdog *exec.Cmd     // nil if the worker was forked
 	control  *net.UnixConn // the lifeline: its end tells the watchdog to end everything
 	pipe     *requests
 	answers  *os.File
@@ -50,6 +49,16 @@ type Process struct {
 	events   func(...Event)
 	limits   Limits
 	debug    *debugLink // nil outside a debug session
+
+	// A worker that waits for its template has no processes yet.
+	pid          atomic.Int64
+	parent       atomic.Pointer[os.Process] // the watchdog
+	abandon      func()                     // ends that wait
+	failedImport *Exited                    // the template's exit, if that ended the wait
+
+	// Only a template has these.
+	orders       *os.File // its end of the socket, until it has started
+	stopTemplate func()
 
 	gone  chan struct{} // closed when no process of the worker is left
 	ended chan struct{} // closed when Exited was told
@@ -62,8 +71,10 @@ type Process struct {
 	overdue   atomic.Bool // the node killed the watchdog, because it took too long to end the processes
 }
 
-// PID is the interpreter's process id.
-func (p *Process) PID() int { return p.pid }
+// PID is the interpreter's process id. It may be 0 until the worker is ready.
+func (p *Process) PID() int { return int(p.pid.Load()) }
+
+func (p *Process) isTemplate() bool { return p.orders != nil }
 
 // Dir is the worker's own directory, its current one. It is removed when the worker is gone.
 func (p *Process) Dir() string { return p.dir }
@@ -75,6 +86,7 @@ func (p *Process) Ended() <-chan struct{} { return p.ended }
 // everything after the grace. It does not wait; Exited tells the end.
 func (p *Process) Terminate(grace time.Duration) {
 	p.end("was stopped")
+	p.abandon()
 	request := byte(controlTerminate)
 	if p.language == messages.Go || p.language == messages.NodeJS { // a second signal would end their cleanup
 		request = controlSignal
@@ -86,19 +98,36 @@ func (p *Process) Terminate(grace time.Duration) {
 // Kill ends all processes of the worker at once. It does not wait; Exited tells the end.
 func (p *Process) Kill() {
 	p.end("was killed")
+	p.abandon()
 	_ = p.control.CloseWrite() // a watchdog that is gone has nothing to end
 	p.after(p.patience(), func() {
 		p.overdue.Store(true)
-		_ = p.watchdog.Process.Kill()
+		p.killWatchdog()
 	})
+}
+
+func (p *Process) killWatchdog() {
+	if parent := p.parent.Load(); parent != nil {
+		_ = parent.Kill() // it may have exited
+	}
+}
+
+// reapWatchdog waits for the watchdog, unless it is the child of a template.
+func (p *Process) reapWatchdog() {
+	if parent := p.parent.Load(); parent != nil {
+		_, _ = parent.Wait() // how it ended is in its report, or does not matter
+	}
 }
 
 // shutDown stops a worker when the node exits. A shared process outlives its slots, so it has not had
 // time for its cleanup yet.
 func (p *Process) shutDown() {
-	if p.together && p.idle() {
+	switch {
+	case p.isTemplate():
+		p.stopTemplate()
+	case p.together && p.idle():
 		p.Terminate(patience)
-	} else {
+	default:
 		p.Kill()
 	}
 }
@@ -115,9 +144,9 @@ func (p *Process) after(d time.Duration, f func()) {
 }
 
 // run reads answers until there are no more, sees to it that nothing is left,
-// and tells the end. It is the goroutine that all events come from.
-func (p *Process) run(report *bufio.Reader) {
-	go p.guard(report)
+// and tells the end. It is the goroutine that all events come from. guard must call markGone.
+func (p *Process) run(guard func()) {
+	go guard()
 	stopEcho := p.echo.follow(p)
 	loaded, err := p.read(p.answers, p.events)
 	if err != nil {
@@ -141,10 +170,13 @@ func (p *Process) run(report *bufio.Reader) {
 	p.live.file.Close()
 	p.turn.Close()
 	p.control.Close()
-	if err := removeAll(p.dir); err != nil {
-		p.log.Warn("cannot remove a worker's files", "error", err)
+	if !p.isTemplate() { // its forks may still need the files
+		p.removeDir()
 	}
 	excess := p.groups.oomMessage(p.mark.group())
+	if p.failedImport != nil {
+		tail, excess = p.failedImport.Tail, p.failedImport.Excess
+	}
 	if err := p.groups.remove(p.mark.group()); err != nil {
 		p.log.Warn("cannot remove a worker's cgroup", "error", err)
 	}
@@ -154,23 +186,35 @@ func (p *Process) run(report *bufio.Reader) {
 	close(p.ended)
 }
 
+func (p *Process) removeDir() {
+	if err := removeAll(p.dir); err != nil {
+		p.log.Warn("cannot remove a worker's files", "error", err)
+	}
+}
+
 // guard waits for the watchdog. One that ends without its report was killed:
 // then the worker's processes are found by their mark and ended here.
 func (p *Process) guard(report *bufio.Reader) {
 	line, _ := report.ReadString('\n')
 	// The reason comes first: what follows may take longer than run waits for one.
 	p.end(cmp.Or(strings.TrimSuffix(line, "\n"), "was terminated: its watchdog died"))
-	_ = p.watchdog.Wait() // how it ended is in its report, or does not matter
+	p.reapWatchdog()
 	if line == "" {
 		if p.overdue.Load() { // this is normal on a busy machine
 			p.log.Debug("killed a worker's watchdog that was slow to exit")
 		} else {
 			p.log.Warn("a worker's watchdog died")
 		}
-		if left := endMarked([]mark{p.mark}, p.pid); left > 0 {
+	}
+	if line == "" || p.isTemplate() { // a template's watchdog leaves its orphans to the node
+		if left := endMarked([]mark{p.mark}, p.PID()); left > 0 {
 			p.log.Error("cannot kill a worker's processes", "processes", left)
 		}
 	}
+	p.markGone()
+}
+
+func (p *Process) markGone() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	close(p.gone)

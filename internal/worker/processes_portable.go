@@ -84,7 +84,7 @@ func withDescendants(all []listed, matches func(listed) bool) (found []listed) {
 
 // Used returns the memory in bytes and the CPU time of the worker and its running descendants.
 func (p *Process) Used() (memory int64, cpu time.Duration) {
-	for _, l := range withDescendants(listProcesses(), func(l listed) bool { return l.pid == p.pid }) {
+	for _, l := range withDescendants(listProcesses(), func(l listed) bool { return l.pid == p.PID() }) {
 		memory, cpu = memory+l.memory, cpu+l.cpu
 	}
 	return memory, cpu

@@ -24,15 +24,16 @@ type requests struct {
 	write   func(fd uintptr) bool // writes what the pipe takes of it; made once, or each request would make it
 	backlog []byte
 	writing bool // the goroutine holds bytes that come first
+	held    bool // the worker must not receive anything yet
 	closed  bool
 }
 
-func newRequests(file *os.File) (*requests, error) {
+func newRequests(file *os.File, held bool) (*requests, error) {
 	raw, err := file.SyscallConn()
 	if err != nil {
 		return nil, err
 	}
-	r := &requests{file: file, raw: raw, done: make(chan struct{})}
+	r := &requests{file: file, raw: raw, held: held, done: make(chan struct{})}
 	r.filled = sync.NewCond(&r.mu)
 	r.write = func(fd uintptr) bool {
 		if n, err := unix.Write(int(fd), r.unsent); err == nil {
@@ -53,6 +54,14 @@ func (r *requests) hello(h hello) error {
 	defer r.mu.Unlock()
 	r.send(b, false)
 	return nil
+}
+
+// release starts to write the frames of a held pipe.
+func (r *requests) release() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.held = false
+	r.filled.Signal()
 }
 
 // frame sends one that asks for no answer.
@@ -87,7 +96,7 @@ const maxScratch = 64 << 10
 // send writes what the pipe takes now and leaves the rest to the goroutine, with
 // b's memory if it may have that.
 func (r *requests) send(b []byte, mine bool) {
-	if len(r.backlog) == 0 && !r.writing && !r.closed {
+	if len(r.backlog) == 0 && !r.writing && !r.held && !r.closed {
 		r.unsent = b
 		_ = r.raw.Write(r.write)
 		b, r.unsent = r.unsent, nil
@@ -108,7 +117,7 @@ func (r *requests) writeBacklog() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for {
-		for len(r.backlog) == 0 && !r.closed {
+		for (len(r.backlog) == 0 || r.held) && !r.closed {
 			r.filled.Wait()
 		}
 		if r.closed {

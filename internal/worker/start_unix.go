@@ -23,9 +23,21 @@ import (
 
 // start is Start without the launcher's own bookkeeping.
 func (l *Launcher) start(ctx context.Context, env messages.Environment, debug *debugLink, events func(...Event)) (*Process, error) {
+	p, err := l.newProcess(env, debug, events)
+	if err == nil {
+		err = p.start(ctx, debug.withWorkingFiles(env))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
+
+// newProcess returns a worker that has its directory, but has not started.
+func (l *Launcher) newProcess(env messages.Environment, debug *debugLink, events func(...Event)) (*Process, error) {
 	p := &Process{
 		launcher: l, mark: newMark(), limits: l.config.Limits, debug: debug,
-		gone: make(chan struct{}), ended: make(chan struct{}), leave: func() {},
+		gone: make(chan struct{}), ended: make(chan struct{}), leave: func() {}, abandon: func() {},
 	}
 	p.together, p.contained, p.language = env.Sharing != nil, env.Container != nil, env.Language
 	p.pooled = p.together && env.Sharing.Processes > 0
@@ -39,9 +51,7 @@ func (l *Launcher) start(ctx context.Context, env messages.Environment, debug *d
 		err = l.separate(p, env)
 	}
 	if err != nil {
-		p.leave()
-		os.Remove(p.inputs.dir)
-		os.RemoveAll(p.dir)
+		p.discard()
 		return nil, startError(env, err)
 	}
 	if !p.contained {
@@ -49,18 +59,27 @@ func (l *Launcher) start(ctx context.Context, env messages.Environment, debug *d
 	}
 	p.events, p.echo = p.explain(events), l.newEcho(env)
 	p.onSaid = p.echo.running
-	report, err := p.spawn(ctx, debug.withWorkingFiles(env))
-	if err != nil {
-		_ = p.groups.remove(p.mark.group()) // the error of the start says more
-		p.leave()
-		os.Remove(p.inputs.dir)
-		os.RemoveAll(p.dir)
-		return nil, startError(env, err)
-	}
-	p.log = l.config.Logger.With("pid", p.pid, "module", env.Module)
-	p.log.Debug("worker started", "commit", env.Commit)
-	go p.run(report)
 	return p, nil
+}
+
+func (p *Process) start(ctx context.Context, env messages.Environment) error {
+	report, err := p.spawn(ctx, env)
+	if err != nil {
+		p.discard()
+		return startError(env, err)
+	}
+	p.log = p.launcher.config.Logger.With("pid", p.PID(), "module", env.Module)
+	p.log.Debug("worker started", "commit", env.Commit)
+	go p.run(func() { p.guard(report) })
+	return nil
+}
+
+// discard removes what a worker that did not start has left.
+func (p *Process) discard() {
+	_ = p.groups.remove(p.mark.group()) // the error of the start says more
+	p.leave()
+	os.Remove(p.inputs.dir)
+	os.RemoveAll(p.dir)
 }
 
 func startError(env messages.Environment, err error) error {
@@ -116,44 +135,84 @@ func closeAll(files ...*os.File) {
 // will come on.
 func (p *Process) spawn(ctx context.Context, env messages.Environment) (report *bufio.Reader, err error) {
 	var s pipes
-	err = s.open()
-	defer s.closeWatchdogs()
 	defer func() {
-		if err != nil {
+		if s.closeWatchdogs(); err != nil {
 			s.closeNodes()
 		}
+		if err != nil && p.control != nil {
+			p.control.Close()
+		}
 	}()
+	if env.Variables, err = p.open(env, &s); err != nil {
+		return nil, err
+	}
+	if err := p.startWatchdog(env, &s); err != nil {
+		return nil, err
+	}
+	if report, err = p.awaitWatchdog(ctx, env, &s); err != nil {
+		return nil, err
+	}
+	if err = p.connect(env, &s, false); err != nil {
+		p.endFailedStart()
+	}
+	return report, err
+}
+
+// open creates the worker's pipes, secret files and cgroup. It returns the worker's variables.
+func (p *Process) open(env messages.Environment, s *pipes) (variables map[string]string, err error) {
+	if err := s.open(); err != nil {
+		return nil, err
+	}
+	conn, err := net.FileConn(s.control)
 	if err != nil {
 		return nil, err
 	}
-	if env.Variables, err = p.writeSecrets(env); err != nil {
+	s.control.Close()
+	p.control = conn.(*net.UnixConn)
+	if variables, err = p.writeSecrets(env); err != nil {
 		return nil, fmt.Errorf("cannot write the worker's secret files: %w", err)
-	}
-	if p.watchdog, err = p.command(env, &s); err != nil {
-		return nil, err
 	}
 	if err := p.groups.make(p.mark.group()); err != nil {
 		return nil, fmt.Errorf("cannot create the worker's cgroup: %w", err)
 	}
-	if err := p.watchdog.Start(); err != nil {
-		return nil, err
+	return variables, nil
+}
+
+func (p *Process) startWatchdog(env messages.Environment, s *pipes) (err error) {
+	if p.watchdog, err = p.command(env, s); err != nil {
+		return err
 	}
+	if err := p.watchdog.Start(); err != nil {
+		return err
+	}
+	p.parent.Store(p.watchdog.Process)
+	return nil
+}
+
+// awaitWatchdog waits until the worker has a process, and sets its limits. It returns the stream of the
+// watchdog's report.
+func (p *Process) awaitWatchdog(ctx context.Context, env messages.Environment, s *pipes) (*bufio.Reader, error) {
 	s.closeWatchdogs()
-	if report, err = p.started(ctx, &s); err == nil {
+	report, err := p.started(ctx)
+	if err == nil {
 		err = p.groups.bound(p.mark.group())
 	}
-	if err == nil && env.Closed {
-		harden(p.pid)
-	}
-	if err == nil {
-		err = p.connect(env, &s)
-	}
 	if err != nil {
-		_ = p.watchdog.Process.Kill() // it may have exited
-		_ = p.watchdog.Wait()         // it was killed
-		endMarked([]mark{p.mark}, p.pid)
+		p.endFailedStart()
+		return nil, err
 	}
-	return report, err
+	if env.Closed {
+		harden(p.PID())
+	}
+	return report, nil
+}
+
+// endFailedStart kills the processes of a worker that failed to start.
+func (p *Process) endFailedStart() {
+	p.control.Close()
+	p.killWatchdog()
+	p.reapWatchdog()
+	endMarked([]mark{p.mark}, p.PID())
 }
 
 func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, err error) {
@@ -174,6 +233,10 @@ func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, er
 	deferred := p.launcher.deferredVariables(env)
 	if variables = append(variables, deferred...); p.apart == nil {
 		variables = append(variables, directVariable+"=1")
+	}
+	turn := s.turn
+	if p.isTemplate() {
+		turn, variables = p.orders, append(variables, templateVariable+"=1")
 	}
 	groupPaths := p.groups.groupPaths(p.mark.group())
 	if groupPaths != "" {
@@ -200,7 +263,7 @@ func (p *Process) command(env messages.Environment, s *pipes) (cmd *exec.Cmd, er
 	return &exec.Cmd{
 		Path: path[0], Args: append(append(args, p.mark.String()), argv...), Env: variables, Dir: p.dir,
 		Stdout: s.printedW, Stderr: s.printedW,
-		ExtraFiles:  []*os.File{s.requestsR, s.answersW, s.live, s.turn, s.controlW},
+		ExtraFiles:  []*os.File{s.requestsR, s.answersW, s.live, turn, s.controlW},
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}, nil
 }
@@ -236,13 +299,8 @@ func environment(own []string, interpreter string, m mark) []string {
 }
 
 // started waits for the watchdog to tell the interpreter's process id.
-func (p *Process) started(ctx context.Context, s *pipes) (*bufio.Reader, error) {
-	conn, err := net.FileConn(s.control)
-	if err != nil {
-		return nil, err
-	}
-	s.control.Close()
-	p.control = conn.(*net.UnixConn)
+func (p *Process) started(ctx context.Context) (*bufio.Reader, error) {
+	conn := p.control
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetReadDeadline(time.Unix(1, 0)) })
 	report := bufio.NewReader(conn)
 	line, err := report.ReadString('\n')
@@ -250,21 +308,26 @@ func (p *Process) started(ctx context.Context, s *pipes) (*bufio.Reader, error) 
 		err = context.Cause(ctx)
 	}
 	if err != nil {
-		conn.Close()
 		return nil, fmt.Errorf("the worker's watchdog process did not start: %w", err)
 	}
 	word, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 	if word != reportStarted {
-		conn.Close()
 		return nil, errors.New(rest)
 	}
-	p.pid, err = strconv.Atoi(rest)
+	worker, watchdog, forked := strings.Cut(rest, " ") // a forked worker's watchdog adds its own ID
+	if id, err := strconv.Atoi(watchdog); forked && err == nil {
+		parent, _ := os.FindProcess(id) // never fails on Unix
+		p.parent.Store(parent)
+	}
+	pid, err := strconv.Atoi(worker)
+	p.pid.Store(int64(pid))
 	return report, err
 }
 
-// connect sets up the node's ends and sends the first frame.
-func (p *Process) connect(env messages.Environment, s *pipes) (err error) {
-	if p.pipe, err = newRequests(s.requests); err != nil {
+// connect sets up the node's ends and sends the first frame. If held is set, no frame is written until
+// the pipe is released.
+func (p *Process) connect(env messages.Environment, s *pipes, held bool) (err error) {
+	if p.pipe, err = newRequests(s.requests, held); err != nil {
 		return err
 	}
 	if p.printed, err = newPrinted(s.printed, p.limits.Log, p.idle, p.echo); err != nil {
@@ -325,5 +388,8 @@ func (p *Process) greets(env messages.Environment) hello {
 	if p.launcher.config.External != nil {
 		h.External, h.Root = true, env.Dir
 	}
-	return h.withCode(env)
+	if h = h.withCode(env); p.isTemplate() {
+		h.Template, h.Variables[markVariable] = true, p.mark.String()
+	}
+	return h
 }

@@ -26,9 +26,9 @@ const (
 // Used returns the current memory in bytes and the total CPU time of the worker and its
 // descendants. Shared memory is counted once for each process.
 func (p *Process) Used() (memory int64, cpu time.Duration) {
-	pids := []int{p.pid}
-	if !p.pooled || threadsOf(p.pid) <= maxSearched {
-		pids = withChildren(p.pid)
+	pids := []int{p.PID()}
+	if !p.pooled || threadsOf(p.PID()) <= maxSearched {
+		pids = withChildren(p.PID())
 	}
 	if inside := p.insidePID(); inside > 0 {
 		pids = withChildren(inside) // the container engine does not count towards limits

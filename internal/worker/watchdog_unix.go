@@ -48,7 +48,12 @@ const (
 	startDirVariable = "FLOW_START_DIR"
 	// markVariable carries a worker's mark in the environment of its processes.
 	markVariable = "FLOW_WORKER"
+	// templateVariable signals to the watchdog that its program is a template. It is not inherited.
+	templateVariable = "FLOW_TEMPLATE"
 )
+
+// adoptArg is the first argument of a forked worker's watchdog, instead of a mark.
+const adoptArg = "adopt"
 
 // The watchdog also runs on both sides of a container.
 const (
@@ -77,6 +82,8 @@ func Watchdog(args []string) int {
 	switch {
 	case len(args) == 1 && args[0] == containerArg:
 		return contain()
+	case len(args) == 3 && args[0] == adoptArg:
+		return adopt(args[1:])
 	case len(args) == 2 && args[0] == relayArg:
 		return relay(args[1])
 	case len(args) > 1 && args[0] == insideArg:
@@ -99,16 +106,27 @@ func Watchdog(args []string) int {
 	if take(entersVariable) != "" {
 		groupPaths = ""
 	}
-	pid, err := beginWatch(args[0], args[1:], attr, groupPaths)
+	pid, end, err := beginWatch(args[0], args[1:], attr, groupPaths)
 	if err != nil {
 		fmt.Fprintln(control, reportFailed, err)
 		return 1
 	}
 	fmt.Fprintln(control, reportStarted, pid)
-	status, fenced := watch(pid, control, groups)
-	if err := removeContainer("."); err != nil {
-		fmt.Fprintln(os.Stderr, err) // the node tries again
-	}
+	return supervise(pid, control, groups, func(pid int, none <-chan struct{}) {
+		end(pid, none)
+		if err := removeContainer("."); err != nil {
+			fmt.Fprintln(os.Stderr, err) // the node tries again
+		}
+	})
+}
+
+// An ender kills a program and the processes that it has started. none is closed when the watchdog has
+// no children left.
+type ender = func(pid int, none <-chan struct{})
+
+// supervise watches a program, reports how it ended, and returns its exit code.
+func supervise(pid int, control *os.File, groups string, end ender) int {
+	status, fenced := watch(pid, control, groups, end)
 	if fenced {
 		fmt.Fprintln(control, reportFenced)
 	} else {
@@ -126,17 +144,20 @@ func take(name string) string {
 
 // beginWatch makes this process the one that all descendants fall back to,
 // marks it, which they inherit, and starts the program.
-func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups string) (int, error) {
-	// Best effort: the name is for people, and against "end all called node".
-	_ = os.WriteFile("/proc/self/comm", []byte(watchdogName), 0)
-	if err := BecomeSubreaper(); err != nil {
-		return 0, err
-	}
+func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups string) (int, ender, error) {
+	nameWatchdog()
 	m, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("internal error: cannot parse the marker that identifies the worker's processes: %w", err)
+		return 0, nil, fmt.Errorf("internal error: cannot parse the marker that identifies the worker's processes: %w", err)
 	}
-	carryMark(mark(m))
+	end := endDescendants
+	if take(templateVariable) != "" {
+		end = markTemplate(mark(m))
+	} else if err := BecomeSubreaper(); err != nil {
+		return 0, nil, err
+	} else {
+		carryMark(mark(m))
+	}
 	direct := take(directVariable) != ""
 	pid, dir, env := 0, "", os.Environ()
 	if direct {
@@ -152,14 +173,19 @@ func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups st
 		return err
 	})
 	if err != nil {
-		return 0, fmt.Errorf("start %s: %w", argv[0], err)
+		return 0, nil, fmt.Errorf("start %s: %w", argv[0], err)
 	}
 	// Only the interpreter may hold these: their end tells the node that it ended.
 	unix.Close(fdRequests)
 	unix.Close(fdAnswers)
 	unix.Close(fdLive)
 	unix.Close(fdTurn)
-	return pid, nil
+	return pid, end, nil
+}
+
+func nameWatchdog() {
+	// Best effort: the name is for people, and against "end all called node".
+	_ = os.WriteFile("/proc/self/comm", []byte(watchdogName), 0)
 }
 
 // remind is when the interpreter gets SIGTERM once more. Python notes a signal and handles it between two of its
@@ -168,7 +194,7 @@ func beginWatch(text string, argv []string, attr *syscall.SysProcAttr, groups st
 const remind = 100 * time.Millisecond
 
 // watch waits for a reason to end, ends all descendants, and tells how the program ended.
-func watch(pid int, control *os.File, groups string) (status syscall.WaitStatus, fenced bool) {
+func watch(pid int, control *os.File, groups string, end ender) (status syscall.WaitStatus, fenced bool) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP)
 	lifeline, fence := make(chan struct{}), newFence()
@@ -204,7 +230,7 @@ func watch(pid int, control *os.File, groups string) (status syscall.WaitStatus,
 		fenced = true
 	}
 	closeGroups(groups)
-	endDescendants(pid, none)
+	end(pid, none)
 	if !known {
 		select {
 		case status = <-ended:

@@ -41,6 +41,7 @@ func openInstalled(c config.Config, p *host.Place, groups *worker.Groups, logger
 		return started, nil
 	})
 	workers.logger, workers.AnnounceShutdown, workers.ownProgram = logger, launcher.AnnounceShutdown, c.External.App == messages.AppGo
+	workers.templates = launcher
 	return Runtime{Source: installedSource{c.Installed}, Workers: workers, SecretFor: func([]*messages.Repository, string) string { return "" }, Close: func() error {
 		defer stopReaping()
 		return launcher.Close()

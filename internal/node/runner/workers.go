@@ -42,6 +42,8 @@ type Workers struct {
 	Level func() uint32
 	// Token gives what a processor's functions show to the API, until end is called. nil: they need nothing.
 	Token func(processor, shared string) (token string, end func())
+	// templates is nil in a simulation.
+	templates *worker.Launcher
 	// ownProgram is set on an external node with a Go program.
 	ownProgram bool
 }
@@ -60,6 +62,8 @@ func (w Workers) equip(ctx context.Context, env *messages.Environment) (end func
 	shared := ""
 	if env.Sharing != nil && w.ownProgram {
 		shared = env.Commit // its one process can outlast a change of the settings
+	} else if w.forks(*env) {
+		shared = env.Code // the import may have read the token
 	} else if env.Sharing != nil {
 		shared = env.Sharing.Code
 	}

@@ -49,7 +49,8 @@ func (c *change) setBuildProblems(node string, reported []*messages.BuildProblem
 	for _, r := range reported[:min(len(reported), messages.MaxBuildProblems)] {
 		if p := load(c, messages.Kind_KIND_PROCESSOR, r.Processor).GetProcessor(); p != nil {
 			message := endOf(withoutSecret(r.Message, p), maxBuildProblem)
-			record.BuildProblems = append(record.BuildProblems, &messages.BuildProblem{Processor: r.Processor, Failed: r.Failed, Message: message})
+			record.BuildProblems = append(record.BuildProblems, &messages.BuildProblem{Processor: r.Processor, Failed: r.Failed, Message: message,
+				Unforked: r.Unforked && FeatureLevel(c) >= messages.LevelConcurrency})
 		}
 	}
 	before, key, value := unbuiltOn(c, node), path(buildProblems, node), encode(record)

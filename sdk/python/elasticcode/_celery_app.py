@@ -62,6 +62,8 @@ def load(manifest: Manifest) -> None:
     selected = [name.strip() for name in manifest.options.get("queues", "").split(",") if name.strip()]
     with _startup.starting():
         executor = _start(app, manifest, selected)
+    if not _is_dry_run(manifest):
+        _in_worker(manifest, lambda: _start_process(app, manifest, executor))
     queues = selected or sorted(name for name, queue in app.amqp.queues.consume_from.items() if not isinstance(queue, Broadcast))
     for name, task in sorted(app.tasks.items()):
         manifest.add(name, _function(executor, task))
@@ -75,6 +77,18 @@ def load(manifest: Manifest) -> None:
         _add_beat(app, manifest)
     for warning in _warnings(app, [] if selected else queues):
         manifest.warn(warning)
+    _in_worker(manifest, lambda: _announce(manifest, executor))
+
+
+def _in_worker(manifest: Manifest, callback: Callable[[], None]) -> None:
+    """Runs a callback in each worker, after its fork if there is one. The runners of older nodes never fork."""
+    if (in_worker := getattr(manifest, "in_worker", None)) is None:
+        callback()
+    else:
+        in_worker(callback)
+
+
+def _announce(manifest: Manifest, executor: Executor) -> None:
     if manifest.options.get("first_worker") == "true":  # of this deployment on this node
         with _startup.starting():
             signals.worker_ready.send(sender=executor)
@@ -116,13 +130,20 @@ def _start(app: Any, manifest: Manifest, queues: list[str]) -> Executor:
     logging.getLogger(trace.__name__).setLevel(logging.WARNING)  # the call already records its outcome
     signals.worker_init.send(sender=executor)
     signals.celeryd_after_setup.send(sender=hostname, instance=executor, conf=app.conf)
+    return executor
+
+
+@_startup.starting()
+def _start_process(app: Any, manifest: Manifest, executor: Executor) -> None:
+    """Does what a child process of `celery worker` does after its fork."""
+    hostname = executor.hostname
     app.loader.init_worker_process()
     trace.setup_worker_optimizations(app, hostname)
     for name, task in app.tasks.items():
         task.__trace__ = trace.build_tracer(name, task, app.loader, hostname, app=app)
     _state._set_task_join_will_block(True)
     if manifest.options.get("beat_only") == "true":  # it runs no tasks, so it needs no models or connections for them
-        return executor
+        return
     signals.worker_process_init.send(sender=None)
 
     def stop() -> None:
@@ -132,7 +153,6 @@ def _start(app: Any, manifest: Manifest, queues: list[str]) -> Executor:
         signals.worker_shutdown.send(sender=executor)
 
     manifest.at_exit(stop)
-    return executor
 
 
 def _function(executor: Executor, task: Any) -> Callable[..., Any]:

@@ -6,6 +6,7 @@ may be missing. See _durable._scope for the rules on imports.
 
 from __future__ import annotations
 
+import os
 import sys
 from contextlib import nullcontext
 from contextvars import ContextVar
@@ -59,6 +60,11 @@ def is_in_development() -> bool:
 def is_debugged() -> bool:
     """Reports whether this process is a worker of `flowcli dev --debug`, whose calls have no time limits."""
     return getattr(_runner(), "debugged", False)
+
+
+def is_forked_worker() -> bool:
+    """Reports whether this process is a worker that its node has forked. It exits like a program's main process."""
+    return getattr(_runner(), "forked_worker", 0) == os.getpid()
 
 
 def retire() -> None:

@@ -15,7 +15,7 @@ const maxNamedNodes = 3
 // Nodes with the same problem share a finding.
 func examineBuilds(problems []*messages.BuildProblem, processors []*messages.Object) (findings []Finding) {
 	for _, o := range processors {
-		rest := slices.DeleteFunc(slices.Clone(problems), func(p *messages.BuildProblem) bool { return p.Processor != o.Id })
+		rest := slices.DeleteFunc(slices.Clone(problems), func(p *messages.BuildProblem) bool { return p.Processor != o.Id || p.Unforked })
 		for len(rest) > 0 && o.Status == "running" { // examineProcessors reports the others
 			first := rest[0]
 			var nodes []string

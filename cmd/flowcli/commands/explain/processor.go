@@ -68,6 +68,7 @@ type diagnosis struct {
 	why       *messages.Explanation // why the oldest call is waiting; nil if no call is
 	usage     cpuUsage              // set only if calls are waiting
 	target    string                // processor of the full socket, if one is blocking calls
+	unforked  []string              // why nodes do not fork its workers
 
 	reason string   // reason for the status or the backlog
 	fixes  []string // alternative fixes
@@ -96,6 +97,7 @@ func diagnosisOf(ctx context.Context, c *cli.CLI, net *client.Client, name strin
 	if s.why = s.now.Oldest; s.why != nil {
 		fetchDetails(ctx, c, net, s)
 	}
+	s.unforked = fetchUnforked(ctx, net, s.processor)
 	var others []objects.Occupant
 	if s.cause == "no_cpu" {
 		others = objects.Occupants(ctx, c, s.processor)
@@ -228,6 +230,9 @@ func (s *diagnosis) warnings() (all []warning) {
 			all = append(all, warning{name: "note", text: "on " + d.GetDeployment().Hostname + ": " + d.Message})
 		}
 	}
+	for _, text := range s.unforked {
+		all = append(all, warning{name: "forks", text: text})
+	}
 	return all
 }
 
@@ -311,6 +316,9 @@ func (s *diagnosis) document() document.Object {
 	}
 	if s.at.HasSlots {
 		d[6].Value, d[7].Value = s.now.Running, workers
+	}
+	if len(s.unforked) > 0 {
+		d = append(d, document.Member{Name: "unforked", Value: s.unforked})
 	}
 	return slices.Concat(d, s.versionMembers(), s.rolloutMembers())
 }

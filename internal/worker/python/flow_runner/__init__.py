@@ -21,6 +21,7 @@ warned: set[str] = set()  # see elasticcode._values._edition
 checked = False  # the worker runs under `flowcli dev`
 pooled = False  # synchronous calls run in threads, which a cancellation reaches only while they run Python code
 check_request: Callable[[], None] | None = None  # raises if the running call may send no more requests
+forked_worker = 0  # the process ID of a worker that was forked from a template
 debugged = False  # the worker runs under `flowcli dev --debug`
 batch_directory: ContextVar[Any] = ContextVar("batch_directory", default=None)  # see batch_files
 

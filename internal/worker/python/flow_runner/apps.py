@@ -32,7 +32,9 @@ class App:
 
     def __init__(self, hello: dict):
         self.target: str = hello["module"]
-        self.options: dict[str, str] = dict(option.partition("=")[::2] for option in hello.get("app_options", ()))
+        self.read_options(hello)
+        self.is_template = "template" in hello
+        self.starts: list[Callable[[], object]] = []  # the loader's callbacks for each forked worker
         self.prefix: str = hello.get("app_prefix", "")
         self.external = "external" in hello
         self.paths: list[str] = hello["paths"]
@@ -52,6 +54,9 @@ class App:
         log_info()
         importlib.import_module(".app_" + hello["app"], __package__).load(self)
         hotfixes.check_applied(self.hotfixes)
+
+    def read_options(self, hello: dict) -> None:
+        self.options: dict[str, str] = dict(option.partition("=")[::2] for option in hello.get("app_options", ()))
 
     def add(self, name: str, function: Callable, *, described: Callable | None = None, hooks: bool = True, kind: str = "", settings: dict[str, Any] | None = None) -> None:
         """Serves a function. The parameters and docstring in the manifest are those of described. kind is a FunctionKind.
@@ -80,6 +85,13 @@ class App:
 
     def warn(self, text: str) -> None:
         self.declared["warnings"].append(text)
+
+    def in_worker(self, callback: Callable[[], object]) -> None:
+        """Runs a callback now, or in each worker after its fork if this process is a template."""
+        if self.is_template:
+            self.starts.append(callback)
+        else:
+            callback()
 
     def at_exit(self, callback: Callable[[], object]) -> None:
         self.exits.callback(callback)
@@ -146,6 +158,8 @@ class App:
 
     def start(self, wait: Callable[[Any], Any]) -> None:
         """Runs the on_start hooks. wait runs a coroutine in the worker's event loop."""
+        for callback in self.starts:
+            callback()
         for name, (function, hooked) in self.added.items():
             found = self.functions[name] = Function(name, function, self.actors.get(name.rpartition(".")[0]))
             if hooked:

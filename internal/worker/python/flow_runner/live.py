@@ -23,10 +23,10 @@ class Live:
     The progress area is last. It has a version, the call, the report's length, the report, and the version again.
     """
 
-    def __init__(self) -> None:
-        size = os.fstat(LIVE).st_size
-        self.memory = mmap.mmap(LIVE, size)
-        os.close(LIVE)
+    def __init__(self, fd: int = LIVE) -> None:
+        size = os.fstat(fd).st_size
+        self.memory = mmap.mmap(fd, size)
+        os.close(fd)
         self.numbers = memoryview(self.memory)[: HEAD].cast("Q")
         self.size = size - HEAD - FIRST - PROGRESS
         self.first = HEAD + self.size

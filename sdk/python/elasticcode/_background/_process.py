@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import sys
 
+from .. import _worker
+
 _IMPORTED_IN = os.getpid()
 _PF_FORKNOEXEC = 0x40  # the Linux process flag for "forked but did not exec"
 
@@ -17,7 +19,7 @@ def joins_threads_at_exit() -> bool:
     for name in ("multiprocessing.process", "billiard.process"):
         if name in sys.modules and sys.modules[name].current_process().daemon:
             return False
-    if os.getpid() == _IMPORTED_IN and not _is_fork():
+    if os.getpid() == _IMPORTED_IN and not _is_fork() or _worker.is_forked_worker():
         return True
     parent = sys.modules["multiprocessing.process"].parent_process() if "multiprocessing.process" in sys.modules else None
     return parent is not None and parent.pid == os.getppid()

@@ -1,0 +1,113 @@
+"""Finds what an import has left that forks would lose or share."""
+
+from __future__ import annotations
+
+import fcntl
+import gc
+import io
+import os
+import socket
+import stat
+import threading
+import time
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Iterator
+
+STATELESS = ("/dev/null", "/dev/zero", "/dev/random", "/dev/urandom")
+MAX_NAMED = 5
+THREAD_CHECKS, THREAD_PAUSE = 20, 0.005  # the kernel lists a joined thread until it has completely exited
+
+
+def find_hazard(own: set[int]) -> str:
+    """Returns why a fork of this process would be unsafe, or "". own are the runner's descriptors."""
+    found = list(dict.fromkeys([*threads(), *children(), *descriptors(own), *shared_memory()]))
+    if not found:
+        return ""
+    if len(found) > MAX_NAMED:
+        found[MAX_NAMED:] = ["%d more" % (len(found) - MAX_NAMED)]
+    if len(found) == 1:
+        return "the import leaves %s; create it in an on_start hook instead" % found[0]
+    return "the import leaves %s and %s; create them in an on_start hook instead" % (", ".join(found[:-1]), found[-1])
+
+
+def threads() -> Iterator[str]:
+    for _ in range(THREAD_CHECKS):
+        others = sorted(int(name) for name in os.listdir("/proc/self/task") if int(name) != os.getpid())
+        if not others:
+            return
+        time.sleep(THREAD_PAUSE)
+    names = {thread.native_id: thread.name for thread in threading.enumerate()}
+    for thread in others:
+        try:
+            with open("/proc/self/task/%d/comm" % thread, errors="replace") as name:
+                yield 'the thread "%s"' % (names.get(thread) or name.read().strip())
+        except OSError:
+            pass  # it has exited
+
+
+def children() -> Iterator[str]:
+    try:
+        while os.waitpid(-1, os.WNOHANG)[0]:
+            pass
+    except ChildProcessError:
+        return
+    yield "a child process"
+
+
+def opened(own: set[int]) -> Iterator[tuple[int, int, str]]:
+    """Yields the number, mode and path of each descriptor of the app."""
+    for fd in sorted(set(map(int, os.listdir("/proc/self/fd"))) - own):
+        try:
+            yield fd, os.fstat(fd).st_mode, os.readlink("/proc/self/fd/%d" % fd)
+        except OSError:
+            pass  # it was the listing's own
+
+
+def appends(fd: int, mode: int) -> bool:
+    return stat.S_ISREG(mode) and bool(fcntl.fcntl(fd, fcntl.F_GETFL) & os.O_APPEND)
+
+
+def descriptors(own: set[int]) -> Iterator[str]:
+    for fd, mode, path in opened(own):
+        if path in STATELESS or appends(fd, mode):
+            continue
+        if stat.S_ISSOCK(mode):
+            yield describe_socket(fd)
+        elif stat.S_ISFIFO(mode):
+            yield "a pipe"
+        elif path == "anon_inode:[eventpoll]":
+            yield "an event loop"
+        else:
+            yield "the open %s %s" % ("device" if stat.S_ISCHR(mode) or stat.S_ISBLK(mode) else "file", path)
+
+
+def describe_socket(fd: int) -> str:
+    try:
+        with socket.socket(fileno=os.dup(fd)) as copy:
+            peer = copy.getpeername()
+    except OSError:
+        peer = None
+    if isinstance(peer, tuple):
+        return "a connection to %s:%s" % peer[:2]
+    return "a connection to %s" % peer if peer and isinstance(peer, str) else "a socket"
+
+
+def shared_memory() -> Iterator[str]:
+    """A worker that was killed while it held a lock of multiprocessing would block all others."""
+    with open("/proc/self/maps", errors="replace") as maps:
+        if any(line.split()[1] == "rw-s" and "memfd:flow-live" not in line for line in maps):
+            yield "shared memory (such as a lock of multiprocessing)"
+
+
+def flush_files(own: set[int]) -> None:
+    """Writes buffered data, which each worker would write again."""
+    if not any(appends(fd, mode) for fd, mode, _ in opened(own)):
+        return
+    for value in gc.get_objects():
+        if type(value) in (io.TextIOWrapper, io.BufferedWriter, io.BufferedRandom):
+            try:
+                value.flush()
+            except (OSError, ValueError):
+                pass  # it is closed, or the app will get the same error
