@@ -17,7 +17,7 @@ const mostGuest = 256 << 20
 
 // checkBounds counts what runs on each node, and looks at its memory.
 func checkBounds(h History) (broken []Violation) {
-	cpus, running := map[string]int{}, map[string]int{}
+	cpus, shared, running := map[string]int{}, map[string]int{}, map[string]int{}
 	for _, e := range h {
 		f := strings.Fields(e.Line)
 		switch f[0] {
@@ -25,8 +25,10 @@ func checkBounds(h History) (broken []Violation) {
 			running[e.Machine] = 0
 		case "cpus":
 			cpus[e.Machine], _ = strconv.Atoi(f[1])
+		case "shared": // the calls that wide slots may run without a CPU
+			shared[e.Machine], _ = strconv.Atoi(f[1])
 		case "began":
-			if running[e.Machine]++; cpus[e.Machine] > 0 && running[e.Machine] > cpus[e.Machine] {
+			if running[e.Machine]++; cpus[e.Machine] > 0 && running[e.Machine] > cpus[e.Machine]+shared[e.Machine] {
 				broken = append(broken, Violation{promiseCPUs, e.At, fmt.Sprintf("%s has %d CPUs, but starts call %s as concurrent call number %d", e.Machine, cpus[e.Machine], f[1], running[e.Machine])})
 			}
 		case "done", "left":

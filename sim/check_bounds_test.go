@@ -12,6 +12,7 @@ func TestPlantedViolationsOfBoundsAreFound(t *testing.T) {
 		lines         []string
 	}{
 		{"a third call on two CPUs", promiseCPUs, append(ran[:6:6], "n1: began X4 1")},
+		{"a fourth call with one shared call", promiseCPUs, append(ran[:6:6], "n1: shared 1", "n1: began X4 1", "n1: began X5 1")},
 		{"too much memory", promiseMemory, append(ran[:7:7], "n1: memory 1000000000")},
 	} {
 		if broken := checkBounds(told(c.lines...)); len(broken) != 1 || broken[0].Promise != c.promise {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -14,6 +15,8 @@ const (
 	promiseFencing  = "the result of a superseded attempt is ignored"
 	promiseCredits  = "a slot holds no more calls than its capacity"
 	promiseAtOnce   = "no more slots of a processor hold calls than its concurrency"
+	promiseLimit    = "a processor with wide slots runs no more calls than its limit"
+	promiseKind     = "only calls that may share a process go to a wide slot"
 	promiseOwner    = "a call has one attempt that counts"
 	promiseAttempts = "attempt numbers increase"
 	promiseEnd      = "a call ends once"
@@ -29,6 +32,8 @@ type ledger struct {
 	calls   map[messages.CallID]*ledgerCall
 	ordered map[string]*ledgerOrder // by socket
 	most    map[string]int          // by processor: its concurrency; 0: the partition does not count
+	limits  map[string]int          // by processor: its call limit
+	alone   map[string]bool         // by socket
 	fenced  map[attemptName]bool    // attempts that were leased to slots with lost_after
 	losses  map[attemptName]loss
 	broken  []Violation
@@ -46,9 +51,12 @@ type ledgerSlot struct {
 	session   messages.SessionID
 	processor string
 	window    int
+	kind      messages.SlotKind
 	lostAfter int64 // milliseconds
 	leases    []*ledgerLease
 }
+
+func (s *ledgerSlot) isWide() bool { return s.kind == messages.SlotKind_SLOT_WIDE }
 
 type ledgerLease struct {
 	ahead    bool // it starts from an uncommitted state
@@ -78,7 +86,8 @@ func checkLeases(all []done) []Violation { return followLog(all).broken }
 
 // followLog returns the ledger of a partition's log.
 func followLog(all []done) *ledger {
-	l := &ledger{losses: map[attemptName]loss{}, fenced: map[attemptName]bool{}, most: map[string]int{}, over: map[messages.NodeID]uint64{}, slots: map[slotName]*ledgerSlot{}, calls: map[messages.CallID]*ledgerCall{}, ordered: map[string]*ledgerOrder{}}
+	l := &ledger{losses: map[attemptName]loss{}, fenced: map[attemptName]bool{}, most: map[string]int{}, limits: map[string]int{}, alone: map[string]bool{},
+		over: map[messages.NodeID]uint64{}, slots: map[slotName]*ledgerSlot{}, calls: map[messages.CallID]*ledgerCall{}, ordered: map[string]*ledgerOrder{}}
 	for _, d := range all {
 		l.at, l.now, l.pending = d.at, d.now, d.result.Effects
 		l.command(d.command, d.result.Reply)
@@ -173,10 +182,10 @@ func (l *ledger) appendItems(m *messages.AppendItems, reply *messages.Completed)
 func (l *ledger) configure(m proto.Message) {
 	switch m := m.(type) {
 	case *messages.ConfigureSocket:
-		l.order(m.Socket).on = m.Ordered
+		l.order(m.Socket).on, l.alone[m.Socket] = m.Ordered, m.Alone
 		l.emit(m)
 	case *messages.ConfigureProcessor:
-		l.most[m.Processor] = int(m.Concurrency)
+		l.most[m.Processor], l.limits[m.Processor] = int(m.Concurrency), int(cmp.Or(m.CallLimit, m.Concurrency))
 		l.emit(m)
 	case *messages.RemoveProcessor:
 		for _, name := range sortedSlots(l.slots) {
@@ -215,7 +224,7 @@ func (l *ledger) grant(g *messages.Grant) {
 		l.slots[name] = &ledgerSlot{}
 	}
 	s := l.slots[name]
-	s.session, s.processor, s.window, s.lostAfter = session, g.Processor, int(g.Window), g.LostAfter
+	s.session, s.processor, s.window, s.lostAfter, s.kind = session, g.Processor, int(g.Window), g.LostAfter, g.Kind
 }
 
 // end ends a node's sessions below a boot.
@@ -257,7 +266,7 @@ func (l *ledger) complete(c *messages.Complete, answer *messages.Completed) {
 		for i, other := range s.leases {
 			if other.call == id && other.attempt == c.Attempt {
 				lease = other
-				if c.Outcome == messages.Outcome_CRASH {
+				if c.Outcome == messages.Outcome_CRASH && !s.isWide() {
 					l.release(s.leases...)
 					s.leases, s.window = nil, 0
 				} else {
@@ -305,13 +314,19 @@ func (l *ledger) start(m *messages.Start) {
 		l.wrong(promiseEpochs, "call %s is given to slot %s of session %s, which is not open", id, m.Slot, m.Session)
 		return
 	}
-	atHome := m.HomeWait > 0 && s.window > 0 && len(s.leases) < messages.MaxWindow
+	atHome := m.HomeWait > 0 && !s.isWide() && s.window > 0 && len(s.leases) < messages.MaxWindow
 	replacesStep := m == l.claimed && s.window > 0
 	if len(s.leases) >= s.window && !atHome && !replacesStep {
 		l.wrong(promiseCredits, "call %s is given to slot %s of session %s, which takes %d calls and holds %d", id, m.Slot, m.Session, s.window, len(s.leases))
 	}
-	if most := l.most[s.processor]; most > 0 && len(s.leases) == 0 && l.holders(s.processor) >= most && !replacesStep {
+	if most := l.most[s.processor]; most > 0 && !s.isWide() && len(s.leases) == 0 && l.holders(s.processor) >= most && !replacesStep {
 		l.wrong(promiseAtOnce, "call %s is given to slot %s, and %d others hold calls", id, m.Slot, l.holders(s.processor))
+	}
+	if limit := l.limits[s.processor]; limit > 0 && s.kind != messages.SlotKind_SLOT_ORDINARY && l.running(s.processor) >= limit && !replacesStep {
+		l.wrong(promiseLimit, "call %s is given to slot %s, and %d others are running", id, m.Slot, l.running(s.processor))
+	}
+	if alone := l.alone[messages.OwnerSocket(m.Socket)]; s.isWide() && alone || s.kind == messages.SlotKind_SLOT_ALONE && !alone {
+		l.wrong(promiseKind, "call %s is given to slot %s, whose kind is %s", id, m.Slot, s.kind)
 	}
 	if c.lease != nil || c.ended {
 		l.wrong(promiseOwner, "call %s is started, attempt %d, and has ended (%v) or runs as attempt %d", id, m.Attempt, c.ended, c.attempt)
@@ -331,11 +346,22 @@ func (l *ledger) start(m *messages.Start) {
 	o.holder = id
 }
 
-// holders counts the slots of a processor that hold calls, cancelled ones included.
+// holders counts the slots of a processor that hold calls, cancelled ones included. It omits wide slots.
 func (l *ledger) holders(processor string) (n int) {
 	for _, s := range l.slots {
-		if s.processor == processor && len(s.leases) > 0 {
+		if s.processor == processor && len(s.leases) > 0 && !s.isWide() {
 			n++
+		}
+	}
+	return n
+}
+
+// running counts the calls that a processor's slots may have started.
+func (l *ledger) running(processor string) int {
+	n := l.holders(processor)
+	for _, s := range l.slots {
+		if s.processor == processor && s.isWide() {
+			n += len(s.leases)
 		}
 	}
 	return n

@@ -25,10 +25,14 @@ type loss struct {
 func (l *ledger) lose(name slotName, how loss) {
 	if s := l.slots[name]; s != nil {
 		for _, lease := range s.leases {
-			if how.at = l.at; !lease.aborting {
-				l.losses[attemptName{lease.call.String(), fmt.Sprint(lease.attempt)}] = how
-			}
+			l.loseLease(lease, how)
 		}
+	}
+}
+
+func (l *ledger) loseLease(lease *ledgerLease, how loss) {
+	if how.at = l.at; !lease.aborting {
+		l.losses[attemptName{lease.call.String(), fmt.Sprint(lease.attempt)}] = how
 	}
 }
 

@@ -39,13 +39,22 @@ func (l *ledger) expire(e *messages.ExpireSlots) {
 			}
 			continue
 		}
-		first := s.leases[0]
-		if first.call != messages.CallIDFrom(judged.Call) || first.attempt != judged.Attempt || e.Silence < s.lostAfter {
+		at := slices.IndexFunc(s.leases, func(lease *ledgerLease) bool {
+			return lease.call == messages.CallIDFrom(judged.Call) && lease.attempt == judged.Attempt
+		})
+		if at < 0 || at > 0 && !s.isWide() || e.Silence < s.lostAfter {
 			continue
 		}
+		first := s.leases[at]
 		age := min(time.Duration(l.now-first.now)*time.Microsecond, time.Duration(l.at-first.at)) - silence - proposalSlack
 		if timeout := min(age/10, time.Minute); s.lostAfter == 0 && !first.aborting && silence < timeout {
 			l.wrong(promiseTimeout, "attempt %d of call %s is lost after %v of silence, but its timeout is at least %v", first.attempt, first.call, silence, timeout)
+		}
+		if s.isWide() && len(s.leases) > 1 { // its other calls have their own timeouts
+			l.loseLease(first, loss{expired: true, silence: silence})
+			l.release(first)
+			s.leases = slices.Delete(s.leases, at, at+1)
+			continue
 		}
 		l.lose(name, loss{expired: true, silence: silence})
 		l.drop(name)

@@ -62,6 +62,15 @@ func automatic(f *twin.Flow) *twin.Flow {
 	return f
 }
 
+// widened gives all code of a flow the setting concurrency, and lets each processor run more calls.
+func widened(f *twin.Flow, concurrency int) *twin.Flow {
+	f.Concurrency = concurrency
+	for i := range f.Processors {
+		f.Processors[i].Concurrency += 2
+	}
+	return f
+}
+
 // ReadFlow reads the network and the calls that somebody wrote down.
 func ReadFlow(path string) (*twin.Flow, error) {
 	text, err := os.ReadFile(path)

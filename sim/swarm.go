@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -85,6 +86,7 @@ var sizes = []int{3, 3, 3, 5, 2, 1}
 func (o Options) varied(seed uint64) Options {
 	rng := stream(seed, "swarm")
 	o.Seed = seed
+	ownFlow := o.Flow != nil
 	if o.Nodes == 0 {
 		o.Nodes = sizes[rng.IntN(len(sizes))]
 	}
@@ -117,11 +119,17 @@ func (o Options) varied(seed uint64) Options {
 	if o.Flow == nil && seed%8 == 1 {
 		o.Flow = automatic(o.defaultFlow())
 	}
+	if !ownFlow && seed%3 == 1 && seed%4 != 3 && seed%8 != 5 { // fenced calls never share a slot
+		o.Flow = widened(cmp.Or(o.Flow, o.defaultFlow()), 2+stream(seed, "concurrency").IntN(swarmConcurrency))
+	}
 	if o.Zones == 0 && rng.IntN(2) == 0 {
 		o.Zones = 2 + rng.IntN(2)
 	}
 	return o
 }
+
+// swarmConcurrency is the number of values of the setting concurrency that a seed chooses from.
+const swarmConcurrency = 8
 
 // swarmWorkers is the largest number of worker nodes that a seed chooses.
 const swarmWorkers = 3

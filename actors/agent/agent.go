@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -66,6 +67,8 @@ type Agent struct {
 	hired    atomic.Uint64 // slots of this boot
 	dead     *eventstream.Subscription
 	gone     chan struct{}
+
+	wideStates atomic.Pointer[wideStates] // as of the last keep-alive
 }
 
 // NewAgent starts the agent of a system's node.
@@ -174,6 +177,9 @@ type agent struct {
 
 	beats  int
 	parked map[int]usage // by process, at the last look
+
+	wideGroups map[string]*wideGroup // by processor
+	widePIDs   []int                 // the processes of wide slots, as of the last keep-alive
 }
 
 // post is what the agent knows of a slot.
@@ -198,6 +204,8 @@ func (a *agent) Receive(c actor.Context) {
 		a.reconcile(c)
 	case *crowded:
 		a.makeRoom(c, m.processor)
+	case *wideSlotsFull:
+		a.growWideSlots(c, m.group)
 	case *prepared:
 		a.builds.finish(m)
 		a.reconcile(c)
@@ -264,8 +272,8 @@ func (a *agent) begin(c actor.Context) {
 	a.slots, a.names, a.orphans = map[slotKey]*post{}, map[string]slotKey{}, map[string]bool{}
 	a.waiting = map[string]int{}
 	a.builds = newBuilder(a.system, c.Self(), a.config.Environments, a.workers)
-	a.builds.onLoad = a.config.OnLoad
 	a.builds.templates, _ = a.config.Workers.(Templates)
+	a.builds.onLoad, a.builds.cpus, a.builds.level = a.config.OnLoad, a.config.CPUs, a.level
 	a.ctx, a.cancel = context.WithCancel(context.Background())
 	a.renew(c)
 	a.beat(c)
@@ -312,7 +320,8 @@ func (a *agent) reconcile(c actor.Context) {
 	for _, o := range now.Standby {
 		wants = append(wants, want{spares(o.Id), now.spare(o, a.config.CPUs, a.waiting[o.Id]), jobs[spares(o.Id)] != nil})
 	}
-	wants = append(wants, a.wantBeatSlots(now, jobs)...)
+	wide := a.wantWideSlots(now, wants, jobs)
+	wants = slices.Concat(wants, a.wantBeatSlots(now, jobs), wide)
 	a.applyDebugging(c, wants, jobs)
 	a.keepBusySlots(c, wants)
 	a.convertSlots(c, now, wants)
@@ -322,6 +331,7 @@ func (a *agent) reconcile(c actor.Context) {
 	}
 	start, end := plan(wants, alive)
 	a.stopSurplus(c, now, end)
+	a.freeWideNumbers(end)
 	for _, key := range start {
 		a.hire(c, key)
 	}
@@ -368,7 +378,7 @@ func (a *agent) prepare(now *Assignments) map[string]*job {
 			wanted[a.builds.wantTried(d.Next).key] = true
 		}
 		if e.ready {
-			j.environment, j.warm = e.environment, e.warm
+			j.environment, j.warm = atLevel(e.environment, a.level), e.warm
 			jobs[d.Deployment.Id] = j
 		}
 	}
@@ -379,7 +389,8 @@ func (a *agent) prepare(now *Assignments) map[string]*job {
 		e := a.builds.wantServing(o, false)
 		if wanted[e.key] = true; e.ready {
 			j := jobOf(o)
-			j.spare, j.environment, j.warm = true, e.environment, e.keptWorker(j)
+			j.spare, j.environment = true, atLevel(e.environment, a.level)
+			j.warm = e.keptWorker(j, a.config.CPUs)
 			jobs[spares(o.Id)] = j
 		}
 	}
@@ -395,7 +406,11 @@ func (a *agent) hire(c actor.Context, key slotKey) {
 	// No name is used twice: what was sent to a slot that has ended, or said of
 	// it to a partition, never meets another.
 	name := fmt.Sprintf("slot/%s/%d/%d", key.deployment, key.number, a.hired.Add(1))
-	pid, err := c.SpawnNamed(actor.PropsFromProducer(func() actor.Actor { return &slot{seat: st} },
+	produce := func() actor.Actor { return &slot{seat: st} }
+	if isWide(key) {
+		produce = func() actor.Actor { return newWideSlot(st) }
+	}
+	pid, err := c.SpawnNamed(actor.PropsFromProducer(produce,
 		actor.WithSupervisor(a.system.OwnerStrategy), a.system.Answering(), a.system.OnPool()), name)
 	if err != nil {
 		a.system.Log.Error("cannot start slot", "actor", name, "error", err)
@@ -406,7 +421,8 @@ func (a *agent) hire(c actor.Context, key slotKey) {
 }
 
 func (a *agent) assign(c actor.Context, p *post, j *job) {
-	if p.job != nil && p.job.same(j) && p.job.terms == j.terms && p.job.kept == j.kept && p.job.limits == j.limits && p.job.spare == j.spare {
+	if p.job != nil && p.job.same(j) && p.job.terms == j.terms && p.job.kept == j.kept && p.job.limits == j.limits && p.job.spare == j.spare &&
+		p.job.wide == j.wide && p.job.reserved == j.reserved {
 		return
 	}
 	p.job, p.fenced = j, p.fenced || j.lostAfter > 0

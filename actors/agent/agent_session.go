@@ -59,6 +59,7 @@ func (a *agent) keepAlive(c actor.Context) {
 	a.retire()
 	a.cpus.endUnused()
 	a.followProcesses(c)
+	a.tendWideSlots(c)
 	a.evictCostly()
 	for group, to := range a.groups {
 		to.repeated = false

@@ -72,6 +72,13 @@ type environment struct {
 	notAgain    func() // disarms the next try; nil: none is due
 }
 
+// job returns the job of the slots that would run the environment.
+func (e *environment) job(env messages.Environment) *job {
+	j := jobOf(&messages.Object{Id: e.key.processor, Spec: &messages.Object_Processor{Processor: e.processor}})
+	j.environment = env
+	return j
+}
+
 // builder prepares environments, those of this node's deployments first. It
 // belongs to the agent's actor.
 type builder struct {
@@ -84,6 +91,8 @@ type builder struct {
 	queue        []*environment // Invariant: known, not building, and due
 	building     int
 	onLoad       func() func(error) // as in AgentConfig
+	cpus         int                // of the node
+	level        func() uint32
 }
 
 // What a builder tells its agent.
@@ -219,10 +228,13 @@ func (b *builder) build(e *environment) {
 		keep := false
 		if err == nil && e.isExternal() {
 			progress("loading the app")
-			worker, keep, err = b.load(ctx, e, result)
-		} else if err == nil && tried {
+			worker, keep, err = b.load(ctx, e, atLevel(result, b.level))
+		} else if err == nil && (tried || result.Concurrency > 0) { // with the setting, no slot shows that the code starts
 			progress("starting a test worker")
-			env := result
+			env := atLevel(result, b.level)
+			if j := e.job(env); j.hasLanes() {
+				env.Sharing = j.firstSharing(b.cpus)
+			}
 			if standby {
 				env = withoutDebugger(env)
 			}

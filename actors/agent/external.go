@@ -17,7 +17,7 @@ func (e *environment) isExternal() bool { return messages.IsVersion(e.key.commit
 
 // load starts the first worker of an external node. keep reports whether a slot can use that worker.
 func (b *builder) load(ctx context.Context, e *environment, env messages.Environment) (worker *prestarted, keep bool, err error) {
-	sharing := jobOf(&messages.Object{Id: e.key.processor, Spec: &messages.Object_Processor{Processor: e.processor}}).sharing()
+	sharing := e.job(env).firstSharing(b.cpus)
 	if env.App != messages.AppCelery { // every process of a shared pool would send worker_ready
 		env.Sharing = sharing
 	}
@@ -45,11 +45,11 @@ func (b *builder) load(ctx context.Context, e *environment, env messages.Environ
 
 // keptWorker returns the worker of an external node's trial, or nil. It stops a worker that the job's
 // slots cannot use any more.
-func (e *environment) keptWorker(j *job) *prestarted {
+func (e *environment) keptWorker(j *job, cpus int) *prestarted {
 	if !e.isExternal() || e.warm == nil {
 		return nil
 	}
-	if e.warm.shared == j.alone() && e.environment.App != messages.AppCelery {
+	if !e.warm.suits(j.firstSharing(cpus)) && e.environment.App != messages.AppCelery {
 		e.warm.drop()
 	}
 	return e.warm

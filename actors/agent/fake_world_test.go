@@ -45,6 +45,16 @@ type fakeWorkers struct {
 	finish  func(Work, *Done)       // changes each response; may be nil
 	behave  func(Work) string       // replaces the name of each function; may be nil
 	exit    func(*Exited)           // may change the last event
+
+	unshared     int             // workers that were started without Sharing
+	processes    []SharedProcess // what Shared returns
+	startsAtMost int             // while this many calls run, others are returned; 0 means no limit
+}
+
+func (f *fakeWorkers) Shared(string) []SharedProcess {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.processes)
 }
 
 type fakeWorker struct {
@@ -74,13 +84,24 @@ func (f *fakeWorkers) Start(_ context.Context, env messages.Environment, events 
 	defer f.mu.Unlock()
 	f.started++
 	f.alive++
+	if env.Sharing == nil {
+		f.unshared++
+	}
 	if f.commits == nil {
 		f.commits, f.active = map[string]int{}, map[*fakeWorker]attempt{}
 	}
 	f.commits[env.Commit]++
-	w := &fakeWorker{workers: f, pid: f.started, work: make(chan Work, 1000), kill: make(chan struct{}), turn: make(chan struct{}, 1), acks: make(chan struct{}, 1)}
+	w := &fakeWorker{workers: f, pid: f.started, work: make(chan Work, pipeSize(env)), kill: make(chan struct{}), turn: make(chan struct{}, 1), acks: make(chan struct{}, 1)}
 	go w.live(events, f.broken || f.python != "" && f.python != env.Interpreter)
 	return w, nil
+}
+
+// pipeSize is small for the workers of lanes, because a test has hundreds of them.
+func pipeSize(env messages.Environment) int {
+	if env.Sharing != nil && env.Sharing.Processes > 0 {
+		return 16
+	}
+	return 1000
 }
 
 func (w *fakeWorker) live(events func(...Event), broken bool) {
@@ -141,6 +162,14 @@ func (w *fakeWorker) loop(events func(...Event)) (reason string) {
 		case work = <-w.work:
 		}
 		w.workers.mu.Lock()
+		if most := w.workers.startsAtMost; most > 0 && w.workers.running >= most {
+			w.workers.mu.Unlock()
+			if !w.pause(cpuWaitTimeout) {
+				return "signal: killed"
+			}
+			events(&Done{Call: work.Call, Attempt: work.Attempt, Outcome: messages.Outcome_RELEASED})
+			continue
+		}
 		w.workers.ran = append(w.workers.ran, attempt{work.Call, work.Attempt})
 		w.workers.active[w] = attempt{work.Call, work.Attempt}
 		w.workers.running++
@@ -337,6 +366,8 @@ type fakeEnvironments struct {
 	path  string   // of the interpreter
 	calls []string // commits, in the order in which they were asked for
 	inUse [][]messages.Environment
+
+	concurrency int // the setting
 }
 
 func (f *fakeEnvironments) Prepare(ctx context.Context, p *messages.Processor, progress func(string)) (messages.Environment, error) {
@@ -348,7 +379,7 @@ func (f *fakeEnvironments) Prepare(ctx context.Context, p *messages.Processor, p
 	if !actors.Sleep(ctx, took) {
 		return messages.Environment{}, ctx.Err()
 	}
-	return messages.Environment{Commit: p.ResolvedCommit, Interpreter: path}, fail
+	return messages.Environment{Commit: p.ResolvedCommit, Interpreter: path, Concurrency: f.concurrency}, fail
 }
 
 func (f *fakeEnvironments) Retire(_ context.Context, inUse []messages.Environment) error {

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -41,6 +42,7 @@ type itemStream struct {
 	ctx     context.Context // ends when the remaining frames are not wanted
 	cancel  context.CancelFunc
 	slot    *actor.PID
+	wide    *actor.PID // the slot that has the lease, if slot is a lane
 	session string
 	group   messages.GroupID
 	known   *outcomeBlobs // the blobs that the attempt has received
@@ -119,7 +121,7 @@ func (t *itemStream) next(imported []Append) (m *messages.AppendItems, frames in
 	defer t.mu.Unlock()
 	t.imported += copy(t.frames[t.imported:], imported)
 	t.number++
-	m = &messages.AppendItems{Session: t.session, Slot: t.slot.Id, Call: t.call.Bytes(), Attempt: t.attempt.number, Number: t.number}
+	m = &messages.AppendItems{Session: t.session, Slot: cmp.Or(t.wide, t.slot).Id, Call: t.call.Bytes(), Attempt: t.attempt.number, Number: t.number}
 	bytes := 0
 	for _, f := range t.frames[:t.imported] {
 		if bytes += len(f.Item); frames > 0 && (bytes > messages.MaxInline || len(m.Items) == messages.MaxAppendItems) {
@@ -205,6 +207,9 @@ func (s *slot) appends(c actor.Context, m *appends) {
 	t := s.streams[a]
 	if t == nil {
 		t = &itemStream{crew: s.crew, attempt: a, slot: c.Self(), session: s.session, group: s.job.group}
+		if s.lane != nil {
+			t.wide = s.lane.wide
+		}
 		t.ctx, t.cancel = context.WithCancel(s.ctx)
 		t.known = s.knownBlobs(t.ctx, s.queue[0])
 		s.streams[a] = t

@@ -30,6 +30,7 @@ type ledger struct {
 
 	lifetimes map[attempt]lifetime   // of held attempts that use blobs
 	claims    map[attempt]*turnClaim // of held turns that the slot has claimed
+	lanes     map[attempt]*laneRef   // of a wide slot's known attempts
 }
 
 type lifetime struct {
@@ -41,7 +42,7 @@ type lifetime struct {
 }
 
 func newLedger() *ledger {
-	return &ledger{known: map[attempt]bool{}, lifetimes: map[attempt]lifetime{}, claims: map[attempt]*turnClaim{}}
+	return &ledger{known: map[attempt]bool{}, lifetimes: map[attempt]lifetime{}, claims: map[attempt]*turnClaim{}, lanes: map[attempt]*laneRef{}}
 }
 
 // lifetime returns a context that ends when an attempt is no longer held. Every attempt leaves the
@@ -110,6 +111,20 @@ func (l *ledger) claimOf(a attempt) *turnClaim {
 	return l.claims[a]
 }
 
+// place records the lane that runs a held attempt.
+func (l *ledger) place(a attempt, lane *laneRef) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lanes[a] = lane
+}
+
+// laneOf returns the lane that runs or ran a known attempt, or nil.
+func (l *ledger) laneOf(a attempt) *laneRef {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.lanes[a]
+}
+
 // drop lets go of an attempt, and says how many are still held.
 func (l *ledger) drop(a attempt) (held int) {
 	l.mu.Lock()
@@ -132,6 +147,7 @@ func (l *ledger) end(a attempt) {
 		return
 	}
 	delete(l.known, l.recent[l.next])
+	delete(l.lanes, l.recent[l.next])
 	l.known[a], l.recent[l.next] = false, a
 	l.next = (l.next + 1) % maxRecent
 }
@@ -162,6 +178,7 @@ func (l *ledger) forget() {
 	}
 	clear(l.lifetimes)
 	clear(l.claims)
+	clear(l.lanes)
 }
 
 func (l *ledger) size() int {

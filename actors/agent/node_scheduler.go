@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -173,6 +174,10 @@ func (a *Agent) CPUs() CPUs {
 		}
 	}
 	now.Workers = n.scheduler.workers()
+	if wide := a.wideStates.Load(); wide != nil {
+		now.Workers[slices.Index(claimStates[:], claimBusy)] += wide.busy
+		now.Workers[slices.Index(claimStates[:], claimResting)] += wide.parked
+	}
 	return now
 }
 

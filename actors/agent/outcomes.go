@@ -85,6 +85,9 @@ type outcome struct {
 
 	holdUntil time.Time // how long it may wait for more outcomes; zero if it must not wait
 
+	unordered bool   // it is from a wide slot, whose outcomes can overtake each other
+	chain     string // with unordered: the actor whose outcomes must keep their order, or empty
+
 	claims    *turnClaim // of a step that claims a turn
 	claimedBy *turnClaim // of that turn
 
@@ -167,9 +170,13 @@ func (s *outcomeStream) next() (batch []*outcome) {
 	kept, bytes := s.waiting[:0:0], 0
 	for i, one := range s.waiting {
 		c := one.complete
-		if blocked := slices.Contains(behind, c.Slot); blocked || one.stowing {
-			if kept = append(kept, one); !blocked {
-				behind = append(behind, c.Slot)
+		order := c.Slot
+		if one.unordered {
+			order = one.chain
+		}
+		if blocked := slices.Contains(behind, order); blocked || one.stowing {
+			if kept = append(kept, one); !blocked && (order != "" || !one.unordered) {
+				behind = append(behind, order)
 			}
 			continue
 		}

@@ -365,7 +365,10 @@ func (o *owner) events(c actor.Context, some []Event) {
 func (o *owner) ready(c actor.Context) {
 	h, pid := o.worker, o.worker.PID()
 	if h.life == nil {
-		base, _ := h.Used()
+		var base int64
+		if o.env.Sharing == nil || o.env.Sharing.Processes == 0 { // a pool has thousands of workers, and no memory limit
+			base, _ = h.Used()
+		}
 		h.life = &workerStats{base: base, worker: h.worker, name: c.Self().Id, slot: o.number, firstPID: pid, ready: time.Now(), startDuration: time.Since(o.asked)}
 	}
 	o.base, o.worked = h.life.base, h.life.calls.Load() > 0

@@ -16,6 +16,8 @@ const (
 	// maxIdlePinned limits the processes of a node's idle workers for older commits. Its slots limit
 	// the busy ones.
 	maxIdlePinned = 32
+	// maxIdlePinnedLanes limits those idle workers if they share processes.
+	maxIdlePinnedLanes = 256
 	// pinnedMemoryShare is the divisor of the node's memory that those idle workers may use.
 	pinnedMemoryShare = 8
 	// pinnedMeasureInterval is how long a measurement of such a worker's memory stays valid.
@@ -132,6 +134,7 @@ func (p *pinnedPool) borrow(code *pinnedCode, borrower *pair) (w *pinnedWorker, 
 	if code.sharing.Calls > 0 {
 		env.Sharing = &code.sharing
 	}
+	env.SkipManifest = true
 	ctx, cancel := context.WithCancel(context.Background())
 	w = &pinnedWorker{code: code, cancel: cancel, borrower: borrower}
 	p.alive.Add(1)
@@ -160,7 +163,7 @@ func (p *pinnedPool) release(w *pinnedWorker) {
 	if w.code.sharing.Calls > 0 {
 		w.process = w.PID()
 	}
-	if limits.memory > 0 || p.memory > 0 && time.Since(w.measured) > pinnedMeasureInterval {
+	if limits.memory > 0 || p.memory > 0 && w.code.sharing.Processes == 0 && time.Since(w.measured) > pinnedMeasureInterval {
 		w.memory, _ = w.Used()
 		w.measured = time.Now()
 	}
@@ -182,6 +185,9 @@ func (p *pinnedPool) release(w *pinnedWorker) {
 
 // isOverfull reports whether the idle workers have too many processes, or use too much memory.
 func (p *pinnedPool) isOverfull() bool {
+	if len(p.idle) > maxIdlePinnedLanes && p.idle[0].code.sharing.Processes > 0 {
+		return true
+	}
 	processes, bytes := make([]int, 0, maxIdlePinned+1), int64(0)
 	for _, w := range p.idle {
 		if w.process == 0 || !slices.Contains(processes, w.process) {

@@ -17,10 +17,10 @@ type prestarted struct {
 	started chan struct{}      // closed when worker or err is set
 	worker  Worker
 	err     error
-	ready   chan struct{} // closed when the module is imported
-	gone    chan struct{} // closed when exit is set
-	limit   *time.Timer   // of a trial, or nil; it is stopped while the worker waits for units
-	shared  bool          // it was started for slots that share processes
+	ready   chan struct{}     // closed when the module is imported
+	gone    chan struct{}     // closed when exit is set
+	limit   *time.Timer       // of a trial, or nil; it is stopped while the worker waits for units
+	sharing *messages.Sharing // as it was started
 	exit    Exited
 	loaded  Ready // set before ready is closed
 
@@ -33,7 +33,7 @@ type prestarted struct {
 // prestart starts a worker without waiting for it.
 func prestart(workers Workers, env messages.Environment, limit *time.Timer) *prestarted {
 	ctx, cancel := context.WithCancel(context.Background())
-	e := &prestarted{workers: workers, end: cancel, limit: limit, shared: env.Sharing != nil, started: make(chan struct{}), ready: make(chan struct{}), gone: make(chan struct{})}
+	e := &prestarted{workers: workers, end: cancel, limit: limit, sharing: env.Sharing, started: make(chan struct{}), ready: make(chan struct{}), gone: make(chan struct{})}
 	go func() {
 		defer close(e.started)
 		if e.worker, e.err = workers.Start(ctx, env, e.onEvents); e.err == nil {
@@ -41,6 +41,14 @@ func prestart(workers Workers, env messages.Environment, limit *time.Timer) *pre
 		}
 	}()
 	return e
+}
+
+// suits reports whether the worker can take the place of one that would start with the given sharing.
+func (e *prestarted) suits(sharing *messages.Sharing) bool {
+	if e.sharing == nil || sharing == nil {
+		return e.sharing == sharing
+	}
+	return e.sharing.Processes+sharing.Processes == 0 || *e.sharing == *sharing
 }
 
 func (e *prestarted) onEvents(some ...Event) {

@@ -131,7 +131,16 @@ func (a *agent) describe(now *Assignments) *messages.Report {
 	}
 	for key, p := range a.slots {
 		if d := served[key.deployment]; d != nil && p.status.ready && p.status.pid != 0 {
-			m.Workers = append(m.Workers, a.describeWorker(d, p))
+			m.Workers = append(m.Workers, a.describeWorker(d.Processor, p.status.life.slot, p.status.life.name, SharedProcess{PID: p.status.pid, Dir: p.status.dir, Commit: p.status.job.commit}))
+		}
+	}
+	wide := a.wideProcesses()
+	for _, d := range served {
+		if of := wide[d.Processor.Id]; of != nil {
+			delete(wide, d.Processor.Id)
+			for n, p := range of.processes {
+				m.Workers = append(m.Workers, a.describeWorker(d.Processor, n, wideOf(d.Processor.Id), p))
+			}
 		}
 	}
 	slices.SortFunc(m.Workers, func(x, y *messages.Object) int { return cmp.Or(cmp.Compare(x.Name, y.Name), cmp.Compare(x.Id, y.Id)) })
@@ -165,6 +174,9 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 		if p.status.failures >= failedStarts {
 			failure = p.status.message
 		}
+	}
+	if p := a.slots[slotKey{wideOf(d.Processor.Id), 0}]; p != nil && p.status.failures >= failedStarts && p.status.job.key == wanted {
+		r.Running, failure = 0, p.status.message
 	}
 	e := a.builds.known[wanted]
 	switch {
@@ -227,16 +239,16 @@ func (a *agent) describeNext(r *messages.DeploymentReport, next *messages.Object
 
 // describeWorker says the same whichever slot has the worker: it may go to another with each call, and each
 // change is an entry of the model's log. The model knows its deployment.
-func (a *agent) describeWorker(d *Assignment, p *post) *messages.Object {
-	name := fmt.Sprintf("%s@%s/%d", d.Processor.Name, a.config.Name(), p.status.life.slot)
-	identity := strings.Join([]string{string(a.system.Node), a.session, p.status.life.name, fmt.Sprint(p.status.pid)}, "\x00")
+func (a *agent) describeWorker(processor *messages.Object, slot int, owner string, p SharedProcess) *messages.Object {
+	name := fmt.Sprintf("%s@%s/%d", processor.Name, a.config.Name(), slot)
+	identity := strings.Join([]string{string(a.system.Node), a.session, owner, fmt.Sprint(p.PID)}, "\x00")
 	return &messages.Object{
 		Id:   uuid.NewSHA1(uuid.NameSpaceOID, []byte(identity)).String(),
-		Name: name, Kind: messages.Kind_KIND_WORKER, Owner: d.Processor.Owner,
+		Name: name, Kind: messages.Kind_KIND_WORKER, Owner: processor.Owner,
 		Status: "running", RequestedStatus: "running", Enabled: true,
 		Spec: &messages.Object_Worker{Worker: &messages.Worker{
-			Node: string(a.system.Node), Processor: d.Processor.Id, Hostname: a.config.Hostname,
-			Process: int32(p.status.pid), Workerdir: p.status.dir, Commit: p.status.job.commit, Slot: int32(p.status.life.slot),
+			Node: string(a.system.Node), Processor: processor.Id, Hostname: a.config.Hostname,
+			Process: int32(p.PID), Workerdir: p.Dir, Commit: p.Commit, Slot: int32(slot),
 		}},
 	}
 }

@@ -47,6 +47,8 @@ type seat struct {
 	streams map[attempt]*itemStream // of attempts that have appended and are not completed
 
 	fence fence
+
+	lane *laneLink // nil unless it is the seat of a lane
 }
 
 // crew is what all slots of an agent share.
@@ -96,6 +98,12 @@ type job struct {
 	limits limits
 
 	lostAfter time.Duration // 0: its attempts are not fenced
+
+	kind messages.SlotKind
+	// The remaining fields are set for wide slots and their lanes.
+	wide      *wideGroup
+	processes int // the most that calls may share
+	reserved  int // CPUs that the processor's other slots keep on this node
 }
 
 // termsOf is what a processor's slots may expect of the CPUs.
@@ -118,7 +126,11 @@ func (s *seat) expect(c actor.Context) {
 	t := s.job.terms
 	t.reserved = s.key.number < s.job.kept
 	if s.claim == nil {
-		s.claim = s.cpus.join(c.Self(), s.job.processor, t)
+		share := s.job.processor
+		if s.job.wide != nil { // it cannot run the calls that the processor's other slots wait for
+			share = wideOf(share)
+		}
+		s.claim = s.cpus.join(c.Self(), share, t)
 		return
 	}
 	s.cpus.change(s.claim, t)
@@ -133,25 +145,50 @@ func jobOf(o *messages.Object) *job {
 // maxTogether bounds the calls that one process runs side by side.
 const maxTogether = 250
 
-// sharing lets the slots of a processor whose calls take little of a CPU have a process together: as
-// many as make up a CPU, which is what an event loop can use. What a single call takes of memory and CPU
-// time nobody could tell there, so those that are bounded have a process each.
-func (j *job) sharing() *messages.Sharing {
-	if j.alone() {
+// sharing returns how the workers of the job's own commit share processes, or nil if they do not.
+func (j *job) sharing() *messages.Sharing { return j.sharingOf(j.key, &j.environment) }
+
+// sharingOf is like sharing, for any commit. Without the setting concurrency, calls that take little
+// of a CPU share a process: as many as make up a CPU, which is what an event loop can use.
+func (j *job) sharingOf(key environmentKey, env *messages.Environment) *messages.Sharing {
+	switch {
+	case j.hasOwnProcesses(env):
 		return nil
+	case j.isPooled(env):
+		return &messages.Sharing{Code: fmt.Sprint("pooled ", key, env.Concurrency, j.limits.calls), Calls: env.Concurrency, MaxCalls: j.limits.calls, Processes: j.processes}
 	}
-	return &messages.Sharing{Code: fmt.Sprint(j.key), Calls: min(wholeCPU/j.terms.size, maxTogether), MaxCalls: j.limits.calls}
+	return &messages.Sharing{Code: fmt.Sprint(key), Calls: min(wholeCPU/j.terms.size, maxTogether), MaxCalls: j.limits.calls}
 }
 
-// alone says whether each slot has a process of its own.
-func (j *job) alone() bool {
-	return j.terms.size >= wholeCPU || j.limits.memory > 0 || j.limits.cpu > 0 || j.lostAfter > 0 || j.needsUnits() || j.isDebugged()
+// alone reports whether each slot or lane has a process of its own.
+func (j *job) alone() bool { return j.hasOwnProcesses(&j.environment) }
+
+func (j *job) hasOwnProcesses(env *messages.Environment) bool {
+	switch {
+	case j.isIsolated() || j.kind == messages.SlotKind_SLOT_ALONE:
+		return true
+	case j.isPooled(env):
+		return env.App == messages.AppCelery || env.Language == messages.Shell || env.Language == messages.Builtin || env.Shell != ""
+	}
+	return j.terms.size >= wholeCPU
+}
+
+// isPooled reports whether the setting concurrency decides how a commit's calls run on this job's slots.
+func (j *job) isPooled(env *messages.Environment) bool {
+	return j.kind == messages.SlotKind_SLOT_WIDE && env.Concurrency > 0
+}
+
+// isIsolated reports whether the processor has a setting that cannot be applied to one call of a
+// shared process.
+func (j *job) isIsolated() bool {
+	return j.limits.memory > 0 || j.limits.cpu > 0 || j.lostAfter > 0 || j.needsUnits() || j.isDebugged()
 }
 
 // same says whether a worker of one job can do the other.
 func (j *job) same(other *job) bool {
 	return j.processor == other.processor && j.commit == other.commit && j.key == other.key && j.echo == other.echo && j.group == other.group &&
-		j.environment.Interpreter == other.environment.Interpreter && j.alone() == other.alone() && j.lostAfter == other.lostAfter
+		j.environment.Interpreter == other.environment.Interpreter && j.alone() == other.alone() && j.lostAfter == other.lostAfter &&
+		j.kind == other.kind && j.environment.Concurrency == other.environment.Concurrency
 }
 
 // open begins a session: what was held in another is forgotten.
@@ -166,6 +203,12 @@ func (s *seat) open(session string) {
 
 // close cancels the proposals that are in flight, and abandons all attempts.
 func (s *seat) close() {
+	if s.lane != nil { // its outcomes and its ledger outlive it
+		for a := range s.streams {
+			s.dropStream(a)
+		}
+		return
+	}
 	if s.cancel != nil {
 		s.cancel()
 	}
@@ -198,9 +241,12 @@ func (s *seat) complete(self *actor.PID, a attempt, c *messages.Complete) *outco
 
 // completeWithBlobs is like complete. If blobs is not nil, the outcome's handles are imported first.
 func (s *seat) completeWithBlobs(self *actor.PID, a attempt, c *messages.Complete, blobs *outcomeBlobs) *outcome {
-	one := &completion{outcome: outcome{ctx: s.withAttempt(s.ctx, a), group: s.job.group, complete: c, blobs: blobs}, attempt: a, seat: s, self: self, session: s.session}
+	one := &completion{outcome: outcome{ctx: s.withAttempt(s.ctx, a), group: s.job.group, complete: c, blobs: blobs}, attempt: a, seat: s, self: s.partitionSlot(self), session: s.session}
 	one.who, one.claimedBy = one, s.ledger.claimOf(a)
-	c.Session, c.Slot, c.Call, c.Attempt = s.session, self.Id, one.call[:], a.number
+	c.Session, c.Slot, c.Call, c.Attempt = s.session, one.self.Id, one.call[:], a.number
+	if one.unordered = s.job.wide != nil; s.lane != nil {
+		one.chain = s.lane.chain
+	}
 	c.Jitter = uint32(s.chance(1000))
 	if len(s.streams) > 0 {
 		one.items = s.streams[a]
@@ -228,7 +274,7 @@ func (one *completion) answered(reply *messages.Reply, err error) {
 		one.claims.settle(reply)
 	}
 	held := s.ledger.drop(one.attempt)
-	if fence := one.complete.Outcome == messages.Outcome_CRASH; fence || held == 0 {
+	if fence := one.complete.Outcome == messages.Outcome_CRASH && s.lane == nil; fence || held == 0 {
 		s.system.Tell(one.self, &answered{one.session, fence, err != nil || reply.GetError() != nil || reply.GetCompleted().GetStale()})
 	}
 }

@@ -40,12 +40,8 @@ func (s *slot) prepareOlder(self *actor.PID, l *lease) (ready bool) {
 	p := proto.CloneOf(s.job.object)
 	l.start.Code.PutInto(p)
 	code := &pinnedCode{key: keyOf(s.job.processor, p), limits: s.job.limits, canary: l.start.Canary}
-	if sharing := s.job.sharing(); sharing != nil {
-		code.sharing = *sharing
-		code.sharing.Code = fmt.Sprint("pinned ", code.key, sharing.Calls, sharing.MaxCalls)
-	}
 	if code.environment, ready = s.pinned.prepared(code.key); ready {
-		l.pinned = code
+		s.pin(l, code)
 		return true
 	}
 	l.fetching = true
@@ -60,6 +56,16 @@ func (s *slot) prepareOlder(self *actor.PID, l *lease) (ready bool) {
 	return false
 }
 
+// pin gives a lease its prepared commit. The setting concurrency of that commit applies.
+func (s *slot) pin(l *lease, code *pinnedCode) {
+	code.environment = atLevel(code.environment, s.level)
+	if sharing := s.job.sharingOf(code.key, &code.environment); sharing != nil {
+		code.sharing = *sharing
+		code.sharing.Code = fmt.Sprint("pinned ", code.key, sharing.Calls, sharing.MaxCalls, sharing.Processes)
+	}
+	l.pinned = code
+}
+
 // olderReady runs the call, or returns it for another node. If no node can prepare the commit, the
 // attempt fails and the socket's retry policy applies. A durable call stalls instead.
 func (s *slot) olderReady(c actor.Context, m *olderReady) {
@@ -69,7 +75,7 @@ func (s *slot) olderReady(c actor.Context, m *olderReady) {
 	}
 	l.fetching = false
 	if m.err == nil {
-		l.pinned = m.code
+		s.pin(l, m.code)
 		s.feed(c)
 		return
 	}

@@ -22,7 +22,7 @@ func (s *slot) start(c actor.Context) {
 func (s *slot) own(c actor.Context, workers Workers, moved *workerHandle) {
 	// The producer runs in the owner's goroutine when the owner restarts.
 	system, env, processor, self, number := s.system, s.job.environment, s.job.name, c.Self(), s.key.number
-	env.Sharing = s.job.sharing()
+	env.Sharing, env.SkipManifest = s.job.sharing(), s.lane != nil
 	o := func() actor.Actor {
 		return &owner{system: system, workers: workers, env: env, processor: processor, slot: self, number: number, moved: moved}
 	}

@@ -19,7 +19,7 @@ func (a *agent) respondSlots(c actor.Context) {
 	states, calls := a.cpus.slotStates(), a.callsByProcess()
 	for key, p := range a.slots {
 		s, ok := states[p.pid.Id]
-		if !ok || p.job == nil || s.State == "" {
+		if !ok || p.job == nil || p.job.wide != nil || s.State == "" {
 			continue
 		}
 		s.Processor, s.ProcessorId, s.Number, s.Process = p.job.name, p.job.processor, int32(key.number), int32(p.status.pid)
@@ -30,6 +30,7 @@ func (a *agent) respondSlots(c actor.Context) {
 		}
 		m.Slots = append(m.Slots, s)
 	}
+	m.Slots = append(m.Slots, a.wideRows()...)
 	slices.SortFunc(m.Slots, func(x, y *messages.SlotInfo) int {
 		return cmp.Or(cmp.Compare(x.Processor, y.Processor), cmp.Compare(x.Number, y.Number))
 	})

@@ -24,7 +24,7 @@ const (
 func (s *slot) stop(c actor.Context, grace time.Duration, why string) {
 	if s.stopping {
 		s.why = cmp.Or(why, s.why)
-		if len(s.queue) > 0 {
+		if len(s.queue) > 0 || s.wide != nil && s.wide.busy > 0 {
 			s.bear(c, grace)
 		} else if grace != noDeadline {
 			s.limit.Arm(s.system, c.Self(), time.Now().Add(grace+stopPatience), &giveUp{})
@@ -80,6 +80,9 @@ func (s *slot) proceed(c actor.Context) {
 	}
 	if s.worker.hasOwner() {
 		s.dismiss(c, onReplace)
+		return
+	}
+	if s.wide != nil && s.wide.stopLanes(c) {
 		return
 	}
 	s.leave(c)

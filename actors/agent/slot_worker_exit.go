@@ -64,9 +64,15 @@ func (s *slot) runs() bool {
 // crashed fails the running call and forgets the calls behind it. The partition queues them again
 // when it applies the crash.
 func (s *slot) crashed(c actor.Context, why *messages.Failure, exit Exited) {
-	s.fenced, s.dirty = true, true
 	s.completeStopped(c, s.queue[0], messages.Outcome_CRASH, why, exit.outputOf(s.queue[0].attempt))
-	s.forget(s.queue[1:])
+	if s.lane == nil {
+		s.fenced, s.dirty = true, true
+		s.forget(s.queue[1:])
+	} else { // the crash ends only one lease of a wide slot
+		for _, l := range s.queue[1:] {
+			s.release(c, l, "the previous call crashed the worker")
+		}
+	}
 	s.queue, s.fed, s.overrun = nil, 0, nil
 }
 

@@ -38,7 +38,7 @@ func (s *slot) nextWorker() Workers {
 	if e := s.takeSuccessor(); e != nil {
 		return e
 	}
-	if s.job.warm != nil && s.job.warm.shared != s.job.alone() {
+	if s.job.warm != nil && s.job.warm.suits(s.job.sharing()) {
 		return s.job.warm
 	}
 	return s.workers

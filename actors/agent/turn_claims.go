@@ -41,6 +41,9 @@ func (s *slot) claimTurn(l *lease, one *outcome) bool {
 	if age > maxOfferAge || !s.ledger.takeClaimed(turn, claim) {
 		return false
 	}
+	if s.lane != nil {
+		s.ledger.place(turn, s.lane.ref)
+	}
 	one.claims, c.Claim = claim, offer.Of(l.start).Time+age.Microseconds()
 	s.insert(&lease{attempt: turn, start: offer.Turn(l.start, c)})
 	return true

@@ -65,7 +65,7 @@ func (p *pair) yieldUnits() {
 // forward sends a call to the borrowed worker. If that fails, the worker's Exited follows.
 func (p *pair) forward(work Work) {
 	w := p.borrowed
-	if w.calls == 0 {
+	if w.calls == 0 && w.code.sharing.Processes == 0 {
 		w.base, _ = w.Used()
 	}
 	if !p.fence.IsZero() {

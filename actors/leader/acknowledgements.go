@@ -47,6 +47,11 @@ type (
 
 func (a *acknowledgements) token() int64 { return a.base + int64(time.Since(a.epoch)) }
 
+// issued returns when this leader issued a token.
+func (a *acknowledgements) issued(token int64) time.Time {
+	return a.epoch.Add(time.Duration(token - a.base))
+}
+
 // recent reports whether this leader issued a token within a lifetime.
 func (a *acknowledgements) recent(token int64, lifetime time.Duration) bool {
 	now := a.token()

@@ -1,6 +1,8 @@
 package leader
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -12,6 +14,8 @@ const (
 	// resendAfter is how old a lease must be that a keep-alive does not list to
 	// be sent again. A Start is on its way for less.
 	resendAfter = time.Second
+	// maxResendDoublings limits how often that age doubles for a lease that is sent repeatedly.
+	maxResendDoublings = 3
 	// CursorIdle is after how long a cursor with nothing to do ends.
 	CursorIdle = 30 * time.Second
 	// MaxQuiet is how many cursors a partition keeps that have nothing to do just
@@ -43,12 +47,22 @@ type cursorMemory struct {
 type sentStart struct {
 	start *messages.Start
 	at    time.Time
+
+	resends int
 }
 
 // listed is what a session's agent says that it holds.
 type listed struct {
 	session string
 	held    map[attempt]struct{}
+	arrived time.Time
+	covers  time.Time // leases that were sent later may still have been in transit
+}
+
+// lacks reports whether a lease should be on the list, but is not.
+func (m *listed) lacks(a attempt, s *sentStart) bool {
+	_, held := m.held[a]
+	return !held && !m.covers.Before(s.at) && m.arrived.Sub(s.at) >= resendAfter<<min(s.resends, maxResendDoublings)
 }
 
 type lookIdle struct{}
@@ -131,26 +145,39 @@ func (k *cursor) news(m *news) {
 	}
 }
 
-func (k *cursor) resend(c actor.Context, s *sentStart, now time.Time) {
-	s.start, s.at = withoutOffer(s.start), now
-	c.Send(k.slots.of(s.start.Session, s.start.Slot), &messages.Starts{Starts: []*messages.Start{s.start}})
+// resend sends leases again, in their original order. Those of one slot share a message.
+func (k *cursor) resend(c actor.Context, some []*sentStart) {
+	slices.SortFunc(some, func(a, b *sentStart) int { return cmp.Compare(a.start.Order, b.start.Order) })
+	var out outgoing
+	now := time.Now()
+	for _, s := range some {
+		s.start, s.at = withoutOffer(s.start), now
+		out.lease(c, k.slots.of(s.start.Session, s.start.Slot), s.start)
+	}
+	for _, to := range out.leases {
+		to.send(c)
+	}
 }
 
 // listed sends again what a session should hold and does not. The state knows
 // best: an attempt may be over without a word to the cursor.
 func (k *cursor) listed(c actor.Context, m *listed) {
-	now := time.Now()
+	var lost []*sentStart
 	for id, s := range k.bySession[m.session] {
-		a := attempt{id, s.start.Attempt}
-		if _, held := m.held[a]; held || now.Sub(s.at) < resendAfter {
+		if !m.lacks(attempt{id, s.start.Attempt}, s) {
 			continue
 		}
 		if !k.config.State.Leased(s.start) {
 			k.remove(id)
 			continue
 		}
-		k.system.Log.Info("resending a lease that the slot did not confirm", "partition", k.config.ID, "socket", k.socket, "call", id, "attempt", a.number)
-		k.resend(c, s, now)
+		s.resends++
+		lost = append(lost, s)
+	}
+	if len(lost) > 0 {
+		k.resend(c, lost)
+		k.system.Log.Info("resending a lease that the slot did not confirm", "partition", k.config.ID, "socket", k.socket,
+			"call", messages.CallIDFrom(lost[0].start.Call), "attempt", lost[0].start.Attempt, "leases", len(lost))
 	}
 	if len(k.bySession[m.session]) == 0 {
 		c.Send(c.Parent(), &noLeases{k.socket, m.session, k.got})
@@ -172,12 +199,13 @@ func (k *cursor) sessionEnded(session string) {
 }
 
 func (k *cursor) reconnected(c actor.Context, node messages.NodeID) {
-	now := time.Now()
+	var all []*sentStart
 	for _, s := range k.outstanding {
 		if nodeOf(s.start.Session) == node {
-			k.resend(c, s, now)
+			all = append(all, s)
 		}
 	}
+	k.resend(c, all)
 }
 
 // lookIdle offers to end when nothing has come for a while.

@@ -24,6 +24,10 @@ func (l *leader) isTunneled(session string) bool {
 	return l.config.Tunneled != nil && l.config.Tunneled(nodeOf(session))
 }
 
+// wideExpiryInterval is the minimum time between two expiries for the calls of wide slots. Thousands of
+// calls have different timeouts, and each expiry reads them all.
+const wideExpiryInterval = 500 * time.Millisecond
+
 // maxExpired limits the slots that one command names, so that it fits in a log entry.
 const maxExpired = 1024
 
@@ -69,6 +73,9 @@ func (l *leader) expireSlots(c actor.Context, session string) {
 			timeout = max(timeout, TunnelTimeout)
 		}
 		if silence < timeout {
+			if s.Wide {
+				timeout = max(timeout, silence+wideExpiryInterval)
+			}
 			w.wake(w.since.Add(timeout))
 		} else if len(m.Slots) < maxExpired {
 			m.Slots = append(m.Slots, &messages.ExpiredSlot{Slot: s.Slot, Call: s.Call, Attempt: s.Attempt})

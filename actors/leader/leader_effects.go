@@ -57,7 +57,7 @@ func (l *leader) carryOut(c actor.Context, effects ...proto.Message) {
 				l.stampOffer(e)
 				out.lease(c, slot, e)
 			}
-			l.recent[messages.CallIDFrom(e.Call)] = &sentStart{e, now}
+			l.recent[messages.CallIDFrom(e.Call)] = &sentStart{start: e, at: now}
 		case *messages.Ended:
 			id, before := messages.CallIDFrom(e.Call.Id), len(l.recent)
 			if delete(l.recent, id); len(l.recent) == before && l.cursors[e.Call.Socket] != nil {

@@ -37,13 +37,18 @@ func (l *leader) keepAlive(c actor.Context, m *messages.KeepAlive) {
 		return
 	}
 	l.sessions.alive(m.Session, now)
-	l.compare(c, m)
+	covers := now
+	if state.Level >= messages.LevelExpiry { // the node has received all that was sent before the token
+		covers = l.acks.issued(m.Echo)
+	}
+	l.compare(c, m, covers)
 	l.checkAborts(c, m.Session, now)
 }
 
 // compare shows the cursors what a session's slots hold.
-func (l *leader) compare(c actor.Context, m *messages.KeepAlive) {
-	if now := time.Now(); now.Sub(l.toldAt) >= scanEvery {
+func (l *leader) compare(c actor.Context, m *messages.KeepAlive, covers time.Time) {
+	now := time.Now()
+	if now.Sub(l.toldAt) >= scanEvery {
 		l.toldAt = now
 		l.tellRecent(c, resendAfter)
 	}
@@ -54,7 +59,7 @@ func (l *leader) compare(c actor.Context, m *messages.KeepAlive) {
 	for _, h := range m.Held {
 		held[attempt{messages.CallIDFrom(h.Call), h.Attempt}] = struct{}{}
 	}
-	l.tellHolders(c, m.Session, &listed{m.Session, held})
+	l.tellHolders(c, m.Session, &listed{m.Session, held, now, covers})
 }
 
 // verifyUnknown makes sure that this node leads and has applied everything

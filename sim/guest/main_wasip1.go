@@ -60,6 +60,9 @@ func runNode() error {
 		return err
 	}
 	twin.Note("cpus " + os.Getenv("SIM_CPUS"))
+	if shared := twin.OwnFlow().SharedCalls(); shared > 0 {
+		twin.Note(fmt.Sprint("shared ", shared))
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	go obey(ctx, stop)

@@ -129,6 +129,7 @@ func mutations() []mutation {
 		{bug: plant.ReusedAttempt},
 		{bug: plant.CreditTwice},
 		{bug: plant.RequeueDropped, faults: []string{"kill"}},
+		{bug: plant.SecondLeaseForgotten, corpus: "wide.json"},
 		{bug: plant.TooManySlots, faults: []string{"kill"}},
 		{bug: plant.PlugsTwice},
 		{bug: plant.ErrorOnSuccess},

@@ -37,6 +37,9 @@ type Flow struct {
 
 	CPUs int `json:"cpus,omitempty" yaml:"cpus"` // of each node; 0: enough for all slots
 
+	// Concurrency is the setting of that name for all code. Each node then runs calls on wide slots.
+	Concurrency int `json:"concurrency,omitempty" yaml:"concurrency"`
+
 	Stateful int `json:"stateful,omitempty" yaml:"stateful"` // the number of clients that run the scenarios of package standin
 }
 
@@ -177,6 +180,9 @@ func (f *Flow) Validate() error {
 	}
 	if f.CPUs < 0 || f.CPUs > maxParts {
 		return fmt.Errorf("invalid cpus %d: must be from 1 to %d", f.CPUs, maxParts)
+	}
+	if f.Concurrency < 0 || f.Concurrency > maxParts {
+		return fmt.Errorf("invalid concurrency %d: must be from 1 to %d", f.Concurrency, maxParts)
 	}
 	if len(f.Calls) == 0 {
 		return fmt.Errorf("the flow has no calls: list at least one socket under calls")
@@ -332,6 +338,15 @@ func (f *Flow) Slots() (n int) {
 		n += len(standin.Processors) * standin.Slots
 	}
 	return n
+}
+
+// SharedCalls returns how many calls one node may run on the wide slots of all processors.
+func (f *Flow) SharedCalls() int {
+	processors := len(f.Processors)
+	if f.Stateful > 0 {
+		processors += len(standin.Processors)
+	}
+	return processors * f.Concurrency
 }
 
 // Leads says whether calls of a socket lead to others.

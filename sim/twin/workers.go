@@ -30,13 +30,13 @@ func (s Source) Inspect(_ context.Context, p *messages.Processor) (string, []*me
 // Build takes this long.
 const buildTime = 100 * time.Millisecond
 
-func (Source) Prepare(ctx context.Context, p *messages.Processor, _ func(string)) (messages.Environment, error) {
+func (s Source) Prepare(ctx context.Context, p *messages.Processor, _ func(string)) (messages.Environment, error) {
 	select {
 	case <-time.After(buildTime):
 	case <-ctx.Done():
 		return messages.Environment{}, ctx.Err()
 	}
-	return messages.Environment{Interpreter: "/simulated", Dir: "/simulated", Module: p.GetModule(), Commit: p.GetResolvedCommit()}, nil
+	return messages.Environment{Interpreter: "/simulated", Dir: "/simulated", Module: p.GetModule(), Commit: p.GetResolvedCommit(), Concurrency: s.Flow.Concurrency}, nil
 }
 
 // Workers runs the flow's functions without a process, at the other end of the

@@ -187,6 +187,11 @@ const (
 	QuotaRaisedEarly Bug = "quota-raised-early" // a processor gets quota that another processor's running calls still use
 )
 
+// Bugs in wide slots.
+const (
+	SecondLeaseForgotten Bug = "second-lease-forgotten" // the loss of a wide slot does not queue its second call again
+)
+
 // Bugs in blobs.
 const (
 	SealBeforeSync     Bug = "seal-before-sync"      // a holder acknowledges a blob without syncing it

@@ -243,7 +243,7 @@ func (f *nodeFigures) ofNode(to scrape) {
 		return slots
 	})
 	to.put(f.assigned, float64(assigned))
-	to.put(f.workers, float64(n.Workers.Load()))
+	to.put(f.workers, float64(n.Workers.Load()+n.Agent.SharedProcesses()))
 	to.put(f.crashes, float64(n.System.Crashes()))
 	cpus := n.Agent.CPUs()
 	to.put(f.busy, cpus.Busy)

@@ -50,7 +50,7 @@ func (f workerFigures) Collect(metrics chan<- prometheus.Metric) {
 		assigned += a.Deployment.GetDeployment().GetCpus()
 	}
 	to.put(f.of.assigned, float64(assigned))
-	to.put(f.of.workers, float64(w.Workers.Load()))
+	to.put(f.of.workers, float64(w.Workers.Load()+w.Agent.SharedProcesses()))
 	to.put(f.of.crashes, float64(w.System.Crashes()))
 	cpus := w.Agent.CPUs()
 	to.put(f.of.busy, cpus.Busy)

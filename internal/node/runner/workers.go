@@ -48,6 +48,16 @@ type Workers struct {
 	ownProgram bool
 }
 
+// Shared implements agent.SharingWorkers.
+func (w Workers) Shared(processor string) (all []agent.SharedProcess) {
+	if w.templates != nil {
+		for _, p := range w.templates.Shared(processor) {
+			all = append(all, agent.SharedProcess(p))
+		}
+	}
+	return all
+}
+
 // equip gives a worker that is about to start its secrets and its token. end takes the token back.
 func (w Workers) equip(ctx context.Context, env *messages.Environment) (end func(), err error) {
 	if w.Variables == nil {
@@ -83,7 +93,11 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 	}
 	env.LogMarks = w.Level != nil && w.Level() >= messages.LevelLogMarks
 	masked := maskOf(env.Variables, env.Files)
-	w.Alive.Add(1)
+	processes := int64(1)
+	if env.Sharing != nil && env.Sharing.Processes > 0 { // the agent counts those
+		processes = 0
+	}
+	w.Alive.Add(processes)
 	p, err := w.start(ctx, env, func(some ...worker.Event) {
 		all := make([]agent.Event, 0, len(some))
 		for _, e := range some {
@@ -94,6 +108,10 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 			}
 			if stray, ok := e.(worker.Stray); ok {
 				w.logger.Warn("uncaught error outside of a running call", "module", env.Module, "call", stray.Call, "error", stray.Error)
+				continue
+			}
+			if _, ok := e.(worker.Ready); ok && env.SkipManifest {
+				all = append(all, agent.Ready{})
 				continue
 			}
 			if ready, ok := e.(worker.Ready); ok && env.App == "" && env.Manifest != "" {
@@ -108,7 +126,7 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 			}
 			all = append(all, eventOf(e))
 			if _, ended := e.(worker.Exited); ended {
-				w.Alive.Add(-1)
+				w.Alive.Add(-processes)
 				end()
 			}
 		}
@@ -117,7 +135,7 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 		}
 	})
 	if err != nil {
-		w.Alive.Add(-1)
+		w.Alive.Add(-processes)
 		end()
 		return nil, err
 	}

@@ -78,8 +78,9 @@ func countLeases(view kv.View, p *processor.Processor, now int64, b *messages.Ba
 		if !ok || l.Beat || len(l.Leases) == 0 {
 			continue
 		}
-		b.Running++
-		prefetched += uint64(len(l.Leases) - 1)
+		running := len(l.Running())
+		b.Running += int64(running)
+		prefetched += uint64(len(l.Leases) - running)
 		if first := l.Leases[0]; !first.Aborting && (oldest.Order == 0 || first.Order < oldest.Order) {
 			oldest = first
 		}

@@ -30,15 +30,18 @@ func CanaryCounts(view kv.View, id string, now int64) *messages.CanaryCounts {
 		}
 	}
 	busy := p.Credits.Busy()
-	full := !p.Credits.Free()
+	full := !p.Credits.Free(false)
 	for _, index := range busy {
 		name, _ := slot.Named(view, id, index)
 		l, ok := slot.Load(view, name)
-		if full && !(ok && l.Beat) {
-			counts.BusySlots++
+		if !ok {
+			continue
 		}
-		if ok && len(l.Leases) > 0 && !l.Leases[0].Aborting {
-			if rec, ok := call.Get(view, l.Leases[0].Seq); ok && rec.Commit == route.GetCode().GetCommit() {
+		if full && !l.Beat {
+			counts.BusySlots += max(uint32(len(l.Running())), 1)
+		}
+		for _, lease := range l.Running() {
+			if rec, ok := call.Get(view, lease.Seq); ok && !lease.Aborting && rec.Commit == route.GetCode().GetCommit() {
 				countIfHanging(view, rec, now, counts)
 			}
 		}

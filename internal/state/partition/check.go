@@ -247,6 +247,8 @@ func (c *check) credits() {
 		open := p.Config != nil && l.Commit == p.Config.Commit && len(l.Leases) < int(l.Window)
 		c.that(p.Credits.IsFreeBeat(l.Index) == (open && l.Beat), "slot %v has a wrong capacity record for ticks", l.Name)
 		open = open && !l.Beat
+		kind, running := p.Credits.Kind(l.Index)
+		c.that(kind == l.Kind && (!l.IsWide() || running == len(l.Leases)), "slot %v is %s and holds %d calls, but is recorded as %s with %d", l.Name, l.Kind, len(l.Leases), kind, running)
 		load, takes := p.Credits.Load(l.Index)
 		c.that(takes == open && (!takes || load == len(l.Leases)), "slot %v holds %d of %d calls, but its capacity record says %d (accepts calls: %v)", l.Name, len(l.Leases), l.Window, load, takes)
 	}

@@ -1,6 +1,8 @@
 package partition
 
 import (
+	"slices"
+
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/ready"
@@ -48,12 +50,12 @@ func (c *check) socketByNumber(number uint32) *socket.Socket {
 // mustDispatch reports whether a processor has a runnable call, and a free slot that can run it.
 func (c *check) mustDispatch(p *processor.Processor) bool {
 	if !p.Routes() {
-		return p.Credits.Free() && p.Turns.Any()
+		return slices.ContainsFunc(p.Turns.Sockets(), func(number uint32) bool { return p.Credits.Free(c.socketByNumber(number).Config.Alone) })
 	}
 	limited := false
 	for _, q := range p.VersionQueues {
 		if k := c.socketByNumber(q.Socket); k.MayLease(q.Woken) {
-			_, available := p.VersionSlot(q.Version, 0)
+			_, available := p.VersionSlot(q.Version, 0, k.Config.Alone)
 			if available == processor.Free || !p.HasNode(q.Version) && !p.Lacks(k.Config.Function) {
 				return true
 			}
@@ -69,11 +71,11 @@ func (c *check) mustDispatch(p *processor.Processor) bool {
 				continue
 			}
 			if version := calls.VersionOf(c.view, p, k, rec); version != "" { // it may be first in the mailbox
-				_, available := p.VersionSlot(version, 0)
+				_, available := p.VersionSlot(version, 0, k.Config.Alone)
 				blocked, limited = blocked || available != processor.Free, limited || available == processor.Limited
 			}
 		}
-		runnable = runnable || !blocked
+		runnable = runnable || !blocked && p.Credits.Free(k.Config.Alone)
 	}
-	return runnable && !limited && p.Credits.Free()
+	return runnable && !limited
 }

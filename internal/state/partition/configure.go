@@ -34,6 +34,7 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 	p.SaveConfig(ctx.Tx)
 	p.Credits.Limit(int(c.Concurrency))
 	p.Credits.SetStrict(c.Strict)
+	p.Credits.LimitCalls(int(c.CallLimit))
 	if c.Ratelimit != limited {
 		calls.SetProcessorRate(ctx, p, c.Ratelimit)
 	}

@@ -27,12 +27,12 @@ type waits struct {
 	now        int64
 	sockets    map[string]*socket.Socket
 	processors map[string]*processor.Processor
-	idle       map[string]string // why no slot runs a processor
-	diskHold   *bool             // nil until it is read
+	idle       map[idleKey]string // why no slot runs a processor
+	diskHold   *bool              // nil until it is read
 }
 
 func newWaits(view kv.View, now int64) *waits {
-	return &waits{view, now, map[string]*socket.Socket{}, map[string]*processor.Processor{}, map[string]string{}, nil}
+	return &waits{view, now, map[string]*socket.Socket{}, map[string]*processor.Processor{}, map[idleKey]string{}, nil}
 }
 
 // explain says in the call what it waits for; nothing, once it has ended.
@@ -157,10 +157,11 @@ func (w *waits) queued(k *socket.Socket, rec *call.Record) *messages.Explanation
 	default:
 		return because(why, Version, "the current version %s lacks the function %s; deploy a version that has it, or cancel the call", p.Config.Commit, k.Config.Function)
 	}
-	reason, known := w.idle[p.ID]
+	need := idleKey{p.ID, k.Config.Alone}
+	reason, known := w.idle[need]
 	if !known {
-		reason = w.noWorker(p)
-		w.idle[p.ID] = reason
+		reason = w.noWorker(p, need.alone)
+		w.idle[need] = reason
 	}
 	switch {
 	case reason == noWorker:
@@ -190,12 +191,18 @@ const (
 	noCPU    = "no free CPU"
 )
 
+// idleKey identifies the slots that can run a call.
+type idleKey struct {
+	processor string
+	alone     bool
+}
+
 // noWorker says why no slot runs the processor's commit, if none does.
-func (w *waits) noWorker(p *processor.Processor) string {
+func (w *waits) noWorker(p *processor.Processor, alone bool) string {
 	there := false
 	for _, index := range p.Credits.Indexes() {
 		name, _ := slot.Named(w.view, p.ID, index)
-		if l, ok := slot.Load(w.view, name); ok && !l.Beat && l.Commit == p.Config.Commit {
+		if l, ok := slot.Load(w.view, name); ok && !l.Beat && l.Commit == p.Config.Commit && p.Credits.Suits(index, alone) {
 			if there = true; l.Window > 0 {
 				return ""
 			}
@@ -213,7 +220,7 @@ func (w *waits) noWorker(p *processor.Processor) string {
 func (w *waits) running(rec *call.Record) *messages.Explanation {
 	why := &messages.Explanation{Since: waitsSince(rec), Node: rec.Node, Attempt: rec.Attempt}
 	l, ok := slot.Load(w.view, slot.Name{Session: rec.Session, Slot: rec.Slot})
-	if ok && len(l.Leases) > 0 && l.Leases[0].Seq != rec.Seq {
+	if ok && !l.IsWide() && len(l.Leases) > 0 && l.Leases[0].Seq != rec.Seq {
 		why.Behind = l.Leases[0].Call.String()
 		return because(why, Leased, "behind another call on node %s", rec.Node)
 	}

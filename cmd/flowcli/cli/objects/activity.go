@@ -93,7 +93,7 @@ func (n *Activity) Of(processor string) *ProcessorActivity {
 
 func (p *ProcessorActivity) addSlot(node string, s *messages.SlotInfo) {
 	if s.State == "busy" || s.State == "lending" {
-		p.Running++
+		p.Running += max(int(s.Running), 1)
 	}
 	switch {
 	case s.Cpus > 0:

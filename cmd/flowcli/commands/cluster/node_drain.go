@@ -216,7 +216,7 @@ func workOf(found *messages.ListSlotsResponse) string {
 	for _, node := range found.GetNodes() {
 		for _, slot := range node.Slots {
 			if runsCall(slot) {
-				calls[slot.Processor]++
+				calls[slot.Processor] += max(int64(slot.Running), 1)
 			}
 		}
 	}

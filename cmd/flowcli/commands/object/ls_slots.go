@@ -74,6 +74,9 @@ func listSlots(ctx context.Context, c *cli.CLI, request *messages.ListSlotsReque
 			if s.Place > 0 {
 				state = fmt.Sprintf(c.Say("waiting, position %d", "waiting, %d in line"), s.Place)
 			}
+			if s.Running > 0 {
+				state += ", " + view.Counted(int64(s.Running), "call")
+			}
 			if s.LacksMemory {
 				state = "waiting for memory"
 			}
@@ -81,12 +84,16 @@ func listSlots(ctx context.Context, c *cli.CLI, request *messages.ListSlotsReque
 				state = "waiting for " + s.LacksResource
 			}
 			rows = append(rows, []string{s.Processor, node.Node, strconv.Itoa(int(s.Number)), state, view.Clock(s.Since), processID(s)})
-			list = append(list, document.Object{
+			row := document.Object{
 				{Name: "processor", Value: s.Processor}, {Name: "node", Value: node.Node}, {Name: "slot", Value: s.Number}, {Name: "state", Value: s.State},
 				{Name: "place", Value: s.Place}, {Name: "since", Value: document.OrNull(view.Clock(s.Since))}, {Name: "process", Value: s.Process},
 				{Name: "call_cpus", Value: float64(s.CallCpus) / 1000}, {Name: "call", Value: document.OrNull(s.Call)}, {Name: "lacks_memory", Value: s.LacksMemory},
 				{Name: "lacks_resource", Value: document.OrNull(s.LacksResource)},
-			})
+			}
+			if s.Running > 0 {
+				row = append(row, document.Object{{Name: "running", Value: s.Running}}...)
+			}
+			list = append(list, row)
 		}
 	}
 	if c.Structured() {

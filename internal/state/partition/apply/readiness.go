@@ -17,6 +17,7 @@ func (ctx *Context) UpdateCredit(l *slot.Slot) {
 		p.Credits.SetBeat(l.Index, open)
 	} else {
 		p.Credits.Set(l.Index, len(l.Leases), open, l.Spare)
+		p.Credits.SetKind(l.Index, l.Kind, len(l.Leases))
 		p.SetVersionSlot(l.Index, l.Commit, len(l.Leases), len(l.Leases) < int(l.Window))
 	}
 	if open || p.Config.GetConcurrency() > 0 || p.Routes() { // an idle slot frees concurrency for another slot
@@ -46,6 +47,7 @@ func (ctx *Context) JoinTurns(p *processor.Processor, k *socket.Socket) {
 	if k.Config.Function == messages.CeleryBeatFunction && ctx.Partition.Level >= messages.LevelBeatSlots {
 		p.Turns.MarkBeat(k.Number)
 	}
+	p.Turns.MarkAlone(k.Number, k.Config.Alone)
 }
 
 // MarkReady records that a processor may have both a call and a credit.

@@ -49,6 +49,12 @@ func Complete(ctx *apply.Context, c *messages.Complete) (*messages.Reply, *messa
 	if refusal := values.CheckPresent(ctx, "complete", id.String, refs); refusal != nil {
 		return nil, refusal
 	}
+	if c.Outcome == messages.Outcome_CRASH && l.IsWide() { // its other calls are not affected
+		l.Remove(i)
+		ctx.UpdateCredit(l)
+		endCrashed(ctx, lease, c)
+		return apply.Completed(lease.Aborting, Load(ctx, lease.Seq)), nil
+	}
 	if c.Outcome == messages.Outcome_CRASH {
 		crash(ctx, l, i, c)
 		return apply.Completed(lease.Aborting, Load(ctx, lease.Seq)), nil
@@ -397,12 +403,17 @@ func crash(ctx *apply.Context, l *slot.Slot, running int, c *messages.Complete) 
 			ReturnLease(ctx, lease, false, storedtext.OtherCallCrashed.At(ctx.Partition.Level))
 			continue
 		}
-		keepAborted(ctx, lease, c)
-		EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) {
-			keepLog(ctx, rec, c.Log)
-			keepProgress(ctx, rec, nil)
-			keepArtifacts(ctx, rec, c.Artifacts)
-			chargeCrash(ctx, k, rec, c.GetFailure().GetMessage())
-		})
+		endCrashed(ctx, lease, c)
 	}
+}
+
+// endCrashed ends the lease of the call that has crashed its worker.
+func endCrashed(ctx *apply.Context, lease slot.Lease, c *messages.Complete) {
+	keepAborted(ctx, lease, c)
+	EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) {
+		keepLog(ctx, rec, c.Log)
+		keepProgress(ctx, rec, nil)
+		keepArtifacts(ctx, rec, c.Artifacts)
+		chargeCrash(ctx, k, rec, c.GetFailure().GetMessage())
+	})
 }

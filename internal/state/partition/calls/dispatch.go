@@ -23,8 +23,8 @@ func Dispatch(ctx *apply.Context, p *processor.Processor) {
 		(&router{ctx: ctx, p: p}).dispatch()
 		return
 	}
-	for p.Leases() && (p.Credits.Free() || p.TurnToBeat()) {
-		number, ok := p.Turns.Next()
+	for p.Leases() {
+		number, ok := p.NextTurn()
 		if !ok {
 			return
 		}

@@ -49,24 +49,24 @@ func homeWait(view kv.View, rec *call.Record) int64 {
 }
 
 // homeOf returns a slot that has the instance for a call, or nil if no such slot can take the call.
-func homeOf(ctx *apply.Context, p *processor.Processor, rec *call.Record, state actor.State) *slot.Slot {
+func homeOf(ctx *apply.Context, p *processor.Processor, rec *call.Record, state actor.State, alone bool) *slot.Slot {
 	if rec.Tries+rec.Crashes+rec.Lost > 0 {
 		return nil // the instance is gone, and the slot may be at fault
 	}
 	index := uint16(state.Affinity - 1)
 	name, ok := slot.Named(ctx.Tx, p.ID, index)
 	if !ok { // the actor has no state, a user has edited it, or its slot is gone
-		index = p.Credits.ByHash(xxhash.Sum64String(rec.MailboxKey))
+		index = p.Credits.ByHash(xxhash.Sum64String(rec.MailboxKey), alone)
 		name, _ = slot.Named(ctx.Tx, p.ID, index)
 	}
-	best := availableSlot(ctx, p, name)
-	if !isReader(rec) || best != nil && len(best.Leases) == 0 {
+	best := availableSlot(ctx, p, name, alone)
+	if !isReader(rec) || best != nil && (len(best.Leases) == 0 || best.IsWide()) {
 		return best
 	}
 	class, _ := actor.LoadClass(ctx.Tx, rec.Scope) // homeWait has found it
 	for _, index := range class.Readers(instanceHash(rec, state, p.Config.Commit)) {
 		name, _ := slot.Named(ctx.Tx, p.ID, index)
-		if l := availableSlot(ctx, p, name); l != nil && (best == nil || readerDelay(ctx, rec, l) < readerDelay(ctx, rec, best)) {
+		if l := availableSlot(ctx, p, name, alone); l != nil && (best == nil || readerDelay(ctx, rec, l) < readerDelay(ctx, rec, best)) {
 			best = l
 		}
 	}
@@ -106,9 +106,9 @@ func recordReader(ctx *apply.Context, rec *call.Record, c *messages.Complete) {
 }
 
 // availableSlot returns a slot if it can take a call beyond its window, and otherwise nil.
-func availableSlot(ctx *apply.Context, p *processor.Processor, name slot.Name) *slot.Slot {
+func availableSlot(ctx *apply.Context, p *processor.Processor, name slot.Name, alone bool) *slot.Slot {
 	l, ok := ctx.Slot(name)
-	if !ok || l.Beat || l.Window == 0 || l.Commit != p.Config.Commit || len(l.Leases) >= messages.MaxWindow || len(l.Leases) == 0 && p.Credits.AtLimit() {
+	if !ok || l.Beat || l.Window == 0 || l.Commit != p.Config.Commit || !p.Credits.AcceptsExtra(l.Index, len(l.Leases), alone) {
 		return nil
 	}
 	return l

@@ -40,17 +40,17 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 	if !resumes {
 		matchKind(ctx, p, k, rec, pinned)
 	}
-	state := stateOf(ctx.Tx, rec)
+	state, alone := stateOf(ctx.Tx, rec), k.Config.Alone
 	affinity := cmp.Or(rec.Affinity, state.Affinity)
 	// Durable functions do not read blobs. Later attempts take turns, so that one faulty node cannot
 	// use up a call's retries.
 	if rec.Large && affinity == 0 && rec.Attempt == 0 && !rec.Kind.Durable() {
-		affinity = localSlot(ctx.Tx, p, args)
+		affinity = localSlot(ctx.Tx, p, args, alone)
 	}
 	cached := rec // the call whose coroutine a worker may have
 	if rec.Kind.IsStep() {
 		if parent, _, ok := ParentOfStep(ctx.Tx, rec); ok && rec.Attempt == 0 {
-			cached, affinity = parent, stepSlot(ctx.Tx, p, parent)
+			cached, affinity = parent, stepSlot(ctx.Tx, p, parent, alone)
 		}
 	}
 	var l *slot.Slot
@@ -58,14 +58,14 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 	if claimant != nil {
 		l, former = claimant, nil
 	} else if version != "" {
-		l = slotOfVersion(ctx, p, version, affinity)
+		l = slotOfVersion(ctx, p, version, affinity, alone)
 	} else if len(rec.UnpreparedOn) > 0 {
-		l = untriedSlot(ctx, p, rec)
+		l = untriedSlot(ctx, p, rec, alone)
 	} else if wait > 0 && former == nil {
-		l = homeOf(ctx, p, rec, state)
+		l = homeOf(ctx, p, rec, state, alone)
 	}
 	if l == nil {
-		l = chooseSlot(ctx, p, affinity, resumes || rec.After != "")
+		l = chooseSlot(ctx, p, affinity, resumes || rec.After != "", alone)
 	}
 	warm := cached.Affinity == uint32(l.Index)+1 && cached.Node == l.Node
 	if rec.Kind.Durable() || rec.Kind.Method() {
@@ -156,13 +156,13 @@ func addState(start *messages.Start, rec *call.Record, state actor.State) {
 
 // chooseSlot takes a credit. A call that resumes stays on its slot even if another is idle, because
 // the other would have to replay it.
-func chooseSlot(ctx *apply.Context, p *processor.Processor, affinity uint32, resumes bool) *slot.Slot {
+func chooseSlot(ctx *apply.Context, p *processor.Processor, affinity uint32, resumes, alone bool) *slot.Slot {
 	var index uint16
 	var ok bool
 	if resumes {
-		index, ok = p.Credits.TakeOwn(affinity)
+		index, ok = p.Credits.TakeOwn(affinity, alone)
 	} else {
-		index, ok = p.Credits.TakeNear(affinity)
+		index, ok = p.Credits.TakeNear(affinity, alone)
 	}
 	if l, there := ctx.Slots.Among(func(l *slot.Slot) bool { return l.Processor == p.ID && l.Index == index }); there {
 		return l

@@ -21,8 +21,8 @@ const (
 
 // localSlot returns the index plus 1 of the idle slot whose node has the most bytes of the blobs in
 // the arguments. It returns 0 if no idle slot's node has any.
-func localSlot(view kv.View, p *processor.Processor, args *messages.Arguments) (affinity uint32) {
-	idle := p.Credits.Idle(maxLocalSlots)
+func localSlot(view kv.View, p *processor.Processor, args *messages.Arguments, alone bool) (affinity uint32) {
+	idle := p.Credits.Idle(maxLocalSlots, alone)
 	if len(idle) < 2 {
 		return 0
 	}

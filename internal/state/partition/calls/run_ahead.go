@@ -51,7 +51,7 @@ func joinChain(ctx *apply.Context, p *processor.Processor, k *socket.Socket, key
 		key.Chain.Stage = keyed.ChainClosed
 		return false
 	}
-	if _, open := p.Credits.Load(l.Index); !open {
+	if !p.Credits.Accepts(l.Index, k.Config.Alone) {
 		key.Chain.Stage = keyed.ChainFull
 		return false
 	}

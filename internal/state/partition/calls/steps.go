@@ -30,13 +30,13 @@ func ParentOfStep(view kv.View, step *call.Record) (*call.Record, *journal.Head,
 
 // stepSlot returns the index plus 1 of the preferred slot for a step. That is the slot of the parent's last
 // turn. If that slot is busy, it is an idle slot of the same node, which may share the parent's process.
-func stepSlot(view kv.View, p *processor.Processor, parent *call.Record) (affinity uint32) {
+func stepSlot(view kv.View, p *processor.Processor, parent *call.Record, alone bool) (affinity uint32) {
 	own := uint16(parent.Affinity - 1)
-	if leases, open := p.Credits.Load(own); open && leases == 0 {
+	if leases, open := p.Credits.Load(own); open && (leases == 0 || p.Credits.IsWide(own)) {
 		return parent.Affinity
 	}
 	home, _ := slot.Named(view, p.ID, own)
-	for _, index := range p.Credits.Idle(maxLocalSlots) {
+	for _, index := range p.Credits.Idle(maxLocalSlots, alone) {
 		if name, _ := slot.Named(view, p.ID, index); name.Session == home.Session {
 			return uint32(index) + 1
 		}

@@ -54,10 +54,9 @@ func untriedSlots(ctx *apply.Context, p *processor.Processor, rec *call.Record) 
 
 // untriedSlot returns the least loaded of those slots, or nil if none can take the call. It may exceed
 // the slot's window, because the only free credits can be on the nodes that have failed.
-func untriedSlot(ctx *apply.Context, p *processor.Processor, rec *call.Record) (best *slot.Slot) {
-	atLimit := p.Credits.AtLimit()
+func untriedSlot(ctx *apply.Context, p *processor.Processor, rec *call.Record, alone bool) (best *slot.Slot) {
 	for _, l := range untriedSlots(ctx, p, rec) {
-		open := l.Window > 0 && len(l.Leases) < messages.MaxWindow && (len(l.Leases) > 0 || !atLimit)
+		open := l.Window > 0 && p.Credits.AcceptsExtra(l.Index, len(l.Leases), alone)
 		if open && (best == nil || len(l.Leases) < len(best.Leases)) {
 			best = l
 		}

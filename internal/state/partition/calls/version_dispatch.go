@@ -26,7 +26,7 @@ type router struct {
 
 func (r *router) dispatch() {
 	ctx, p := r.ctx, r.p
-	for p.Leases() && (len(p.VersionQueues) > 0 || p.Turns.Any() && (p.Credits.Free() || p.CanBeat() || len(p.Config.Versions) > 0)) {
+	for p.Leases() && (len(p.VersionQueues) > 0 || p.Turns.Any() && (p.CanServe() || p.CanBeat() || len(p.Config.Versions) > 0)) {
 		ctx.FlushCoalesced()
 		if ctx.Leased >= apply.MaxLeases {
 			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})
@@ -162,16 +162,16 @@ func (r *router) readEntry(e mailbox.Entry, seq uint64) *call.Record {
 // hasSlot reports whether a slot that can run a call is free.
 func (r *router) hasSlot(k *socket.Socket, rec *call.Record) bool {
 	if version := VersionOf(r.ctx.Tx, r.p, k, rec); version != "" {
-		_, available := r.p.VersionSlot(version, 0)
+		_, available := r.p.VersionSlot(version, 0, k.Config.Alone)
 		r.limited = r.limited || available == processor.Limited
 		return available == processor.Free
 	}
 	// A user's upgrade to a version without the function must fail, and not wait.
 	runs := !r.p.Lacks(k.Config.Function) || rec.Resumes() && journal.MustLoad(r.ctx.Tx, rec.Seq).Upgrading
-	if runs && !r.p.Credits.Free() && k.Config.Function == messages.CeleryBeatFunction {
+	if runs && !r.p.Credits.Free(k.Config.Alone) && k.Config.Function == messages.CeleryBeatFunction {
 		return r.p.CanBeat()
 	}
-	return runs && !r.limited && r.p.Credits.Free()
+	return runs && !r.limited && r.p.Credits.Free(k.Config.Alone)
 }
 
 // move queues a call that was taken from the wrong queue.

@@ -85,8 +85,8 @@ func isMisplaced(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
 }
 
 // slotOfVersion returns a free slot of a version. The caller must know that there is one.
-func slotOfVersion(ctx *apply.Context, p *processor.Processor, version string, affinity uint32) *slot.Slot {
-	index, available := p.VersionSlot(version, affinity)
+func slotOfVersion(ctx *apply.Context, p *processor.Processor, version string, affinity uint32, alone bool) *slot.Slot {
+	index, available := p.VersionSlot(version, affinity, alone)
 	name, _ := slot.Named(ctx.Tx, p.ID, index)
 	l, ok := ctx.Slot(name)
 	if !ok || available != processor.Free {

@@ -68,7 +68,7 @@ func InterruptWithdrawn(ctx *apply.Context, t timer.Timer) {
 	if isDeployed(p.Config, commit) {
 		return
 	}
-	used, starved := journal.Code(ctx.Tx, id, commit) != nil, p.Leases() && p.Turns.Any() && !p.Credits.Free()
+	used, starved := journal.Code(ctx.Tx, id, commit) != nil, p.Leases() && p.Turns.Any() && !p.CanServe()
 	for _, l := range ctx.SlotsOf(p) {
 		for _, lease := range l.Leases {
 			rec, ok := call.Get(ctx.Tx, lease.Seq)

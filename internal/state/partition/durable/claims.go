@@ -85,7 +85,7 @@ func isNextTurn(ctx *apply.Context, rec *call.Record, h *journal.Head, c *messag
 func mayLease(ctx *apply.Context, k *socket.Socket, h *journal.Head, l *slot.Slot) bool {
 	config := ctx.Processor(l.Processor).Config
 	return !ctx.Partition.DiskHold && k.MayLease(true) && k.Config.Processor == l.Processor && config.GetStatus() == processor.Running &&
-		l.Window > 0 && l.Commit == h.Pin && config.Commit == h.Pin
+		l.Window > 0 && l.Commit == h.Pin && config.Commit == h.Pin && ctx.Processor(l.Processor).Credits.Suits(l.Index, k.Config.Alone)
 }
 
 // takeResult removes the event that would deliver a step's result to its parent at the end of the

@@ -20,7 +20,7 @@ import (
 // StepConfig returns the configuration of the internal socket for a durable function's steps.
 func StepConfig(c *messages.ConfigureSocket) *messages.ConfigureSocket {
 	return &messages.ConfigureSocket{Socket: messages.StepSocket(c.Socket), Name: c.Name, Processor: c.Processor, Function: c.Function,
-		Kind: messages.FunctionKind_FUNCTION_STEP, Retention: c.Retention}
+		Kind: messages.FunctionKind_FUNCTION_STEP, Retention: c.Retention, Alone: c.Alone}
 }
 
 // stepSocket returns the socket for a function's steps, and opens it if necessary. It stays open until

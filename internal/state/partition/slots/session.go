@@ -31,7 +31,7 @@ func Grant(ctx *apply.Context, g *messages.Grant) (*messages.Reply, *messages.Er
 	openSession(ctx, session, g.Window > 0)
 	l := bindSlot(ctx, g)
 	l.Node, l.Commit, l.Window, l.Spare = g.Node, g.Commit, g.Window, g.Spare
-	l.LostAfter = max(g.LostAfter, 0)
+	l.LostAfter, l.Kind = max(g.LostAfter, 0), g.Kind
 	ctx.UpdateCredit(l)
 	return &messages.Reply{}, nil
 }
@@ -46,6 +46,9 @@ func admit(ctx *apply.Context, g *messages.Grant, session messages.SessionID) *m
 	if g.Window > messages.MaxWindow {
 		return messages.Errorf(messages.Invalid, "grant", subject, "internal error: the slot requested too many calls at a time: %d (limit %d)", g.Window, messages.MaxWindow)
 	}
+	if refusal := admitKind(ctx, g, subject); refusal != nil {
+		return refusal
+	}
 	if known := slot.LoadSessions(ctx.Tx, session.Node); session.Boot < known.Lowest && !plant.On(plant.OldSession) {
 		return messages.Errorf(messages.NotFound, "grant", subject, "session ended").WithHint("start a new session")
 	}
@@ -57,6 +60,21 @@ func admit(ctx *apply.Context, g *messages.Grant, session messages.SessionID) *m
 	}
 	if l, ok := ctx.Slot(name); p.Credits.Full() && !(ok && l.Processor == g.Processor) {
 		return messages.Errorf(messages.Exhausted, "grant", subject, "processor %s is set to run more calls at once than is supported; lower its concurrency", g.Processor)
+	}
+	return nil
+}
+
+// admitKind returns a rejection if the slot cannot have the grant's kind.
+func admitKind(ctx *apply.Context, g *messages.Grant, subject string) *messages.Error {
+	wide := g.Kind == messages.SlotKind_SLOT_WIDE
+	l, known := ctx.Slot(slot.Name{Session: g.Session, Slot: g.Slot})
+	switch {
+	case known && l.IsWide() != wide, wide && g.LostAfter > 0, g.Kind != 0 && (g.Beat || known && l.Beat), g.Kind < 0, g.Kind > messages.SlotKind_SLOT_ALONE:
+		return messages.Errorf(messages.Invalid, "grant", subject, "internal error: the slot cannot have the kind %s", g.Kind)
+	case g.Kind != 0 && ctx.Partition.Level < messages.LevelConcurrency: // the model reaches a level first
+		refusal := messages.Errorf(messages.Unavailable, "grant", subject, "the partition has not reached feature level %d yet; the node will try again", messages.LevelConcurrency)
+		refusal.RetryAfter = apply.UnknownRetry
+		return refusal
 	}
 	return nil
 }
@@ -118,12 +136,12 @@ func Revoke(ctx *apply.Context, r *messages.Revoke) (*messages.Reply, *messages.
 	return &messages.Reply{}, nil
 }
 
-// Reclaim deletes a slot and requeues its calls without charging them. The first call may have
+// Reclaim deletes a slot and requeues its calls without charging them. The running calls may have
 // started.
 func Reclaim(ctx *apply.Context, l *slot.Slot, note string) {
 	closeSlot(ctx, l)
 	for i, lease := range l.Leases {
-		calls.ReturnLease(ctx, lease, i == 0, note)
+		calls.ReturnLease(ctx, lease, i < len(l.Running()), note)
 	}
 	if id, err := messages.ParseSession(l.Session); err == nil {
 		if session := slot.LoadSessions(ctx.Tx, id.Node); session.Forgotten {
@@ -148,7 +166,7 @@ func closeCredit(ctx *apply.Context, l *slot.Slot) {
 }
 
 // EndSession ends a session and the node's older sessions. Their calls are requeued, and the
-// running call of each slot is charged.
+// running calls of each slot are charged.
 func EndSession(ctx *apply.Context, e *messages.EndSession) (*messages.Reply, *messages.Error) {
 	session, refusal := readSession("end session", e.Session)
 	if refusal != nil {
@@ -182,17 +200,24 @@ func slotsOf(ctx *apply.Context, session slot.Sessions) []*slot.Slot {
 	return all
 }
 
-// dropSlot removes the slot of a lost node and requeues its calls. The running call is charged.
+// dropSlot removes the slot of a lost node and requeues its calls. The running calls are charged.
 func dropSlot(ctx *apply.Context, l *slot.Slot, reason string) {
 	closeSlot(ctx, l)
 	if plant.On(plant.RequeueDropped) {
 		return
 	}
 	for i, lease := range l.Leases {
-		if i > 0 {
+		switch {
+		case i == 1 && l.IsWide() && plant.On(plant.SecondLeaseForgotten):
+		case i < len(l.Running()):
+			endLost(ctx, lease, reason)
+		default:
 			calls.ReturnLease(ctx, lease, false, storedtext.SlotSessionEnded.At(ctx.Partition.Level))
-			continue
 		}
-		calls.EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) { calls.ChargeLost(ctx, k, rec, reason) })
 	}
+}
+
+// endLost ends the lease of a call that was running on a lost node.
+func endLost(ctx *apply.Context, lease slot.Lease, reason string) {
+	calls.EndLease(ctx, lease, func(k *socket.Socket, rec *call.Record) { calls.ChargeLost(ctx, k, rec, reason) })
 }

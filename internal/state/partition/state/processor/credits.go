@@ -34,6 +34,9 @@ type Credits struct {
 
 	versions []versionSlot // by index
 	beat     []uint16      // the beat slots that can take a call, sorted
+
+	kinds     []slotKind // by index, up to the last slot that is not ordinary
+	callLimit int        // as in ConfigureProcessor
 }
 
 // Open gives an index to a new slot. It takes no calls until Set says so.
@@ -56,6 +59,7 @@ func (c *Credits) Full() bool {
 func (c *Credits) Close(index uint16) {
 	c.closeVersionSlot(index)
 	c.SetBeat(index, false)
+	c.SetKind(index, messages.SlotKind_SLOT_ORDINARY, 0)
 	c.load[index] = none
 	for len(c.load) > 0 && c.load[len(c.load)-1] == none {
 		c.load = c.load[:len(c.load)-1]
@@ -89,33 +93,41 @@ func (c *Credits) Set(index uint16, leases int, open, isSpare bool) {
 }
 
 // full reports whether as many slots hold calls as may, so that only those take more. over reports
-// whether more than that hold calls.
+// whether more than that hold calls. Wide slots do not count.
 func (c *Credits) full() (full, over bool) {
 	if c.most == 0 || len(c.load) <= c.most {
 		return false, false
 	}
 	holding := 0
-	for _, l := range c.load {
-		if l > 0 && l < spare || l == held && !plant.On(plant.HolderMissed) {
+	for i, l := range c.load {
+		if isHolding(l) && !c.IsWide(uint16(i)) {
 			holding++
 		}
 	}
 	return holding >= c.most, holding > c.most
 }
 
-// AtLimit reports whether only the slots that already hold calls may take more.
-func (c *Credits) AtLimit() bool {
+func isHolding(load byte) bool {
+	return load > 0 && load < spare || load == held && !plant.On(plant.HolderMissed)
+}
+
+// AcceptsExtra reports whether a slot with an open window can take a call that needs this very slot.
+// Only a wide slot keeps to its window, because it would start the call immediately.
+func (c *Credits) AcceptsExtra(index uint16, leases int, alone bool) bool {
+	if c.IsWide(index) {
+		return c.Accepts(index, alone)
+	}
 	full, _ := c.full()
-	return full
+	return c.Suits(index, alone) && leases < messages.MaxWindow && (leases > 0 || !full) && !c.AtCallLimit()
 }
 
 // ByHash returns the index of the slot that a hash belongs to, and skips idle spare slots. It uses
 // rendezvous hashing, so few hashes move when a slot opens or closes.
-func (c *Credits) ByHash(hash uint64) (index uint16) {
+func (c *Credits) ByHash(hash uint64, alone bool) (index uint16) {
 	var best uint64
 	for i, l := range c.load {
 		score := (hash ^ uint64(i+1)*0x9e3779b97f4a7c15) * 0xbf58476d1ce4e5b9
-		if l != none && l != spare && score >= best {
+		if l != none && l != spare && score >= best && c.Suits(uint16(i), alone) {
 			best, index = score, uint16(i)
 		}
 	}
@@ -132,11 +144,11 @@ func (c *Credits) Busy() (all []uint16) {
 	return all
 }
 
-// Idle returns up to limit slots that hold no call and are not spare, in the order in which Take
-// considers them.
-func (c *Credits) Idle(limit int) (idle []uint16) {
+// Idle returns up to limit slots that would start a call immediately and are not spare, in the order in
+// which Take considers them.
+func (c *Credits) Idle(limit int, alone bool) (idle []uint16) {
 	for n := 0; n < len(c.load) && len(idle) < limit; n++ {
-		if i := (n + c.next) % len(c.load); c.load[i] == 0 {
+		if i := (n + c.next) % len(c.load); (c.load[i] == 0 || c.load[i] < spare && c.IsWide(uint16(i))) && c.Suits(uint16(i), alone) {
 			idle = append(idle, uint16(i))
 		}
 	}
@@ -165,8 +177,8 @@ func (c *Credits) Load(index uint16) (leases int, open bool) {
 }
 
 // Free says whether a slot takes another call.
-func (c *Credits) Free() bool {
-	_, ok := c.least()
+func (c *Credits) Free(alone bool) bool {
+	_, ok := c.least(alone)
 	return ok
 }
 
@@ -186,8 +198,8 @@ func (c *Credits) Slots() (all, free int) {
 // Take gives the slot that holds the fewest calls, so that a call waits behind
 // another only when every slot has one, or as many as may. Among equals they take turns,
 // which spreads calls over nodes. If no slot is free, the call must be a tick, and gets a beat slot.
-func (c *Credits) Take() (uint16, bool) {
-	i, ok := c.least()
+func (c *Credits) Take(alone bool) (uint16, bool) {
+	i, ok := c.least(alone)
 	if ok {
 		c.next = (i + 1) % len(c.load)
 	} else if len(c.beat) > 0 {
@@ -197,29 +209,32 @@ func (c *Credits) Take() (uint16, bool) {
 }
 
 // TakeNear is Take with a preferred slot, which is given as its index plus 1. That slot gets the
-// call if it holds at most twice as many calls as the least loaded one.
-func (c *Credits) TakeNear(affinity uint32) (uint16, bool) {
-	if at := int(affinity) - 1; at >= 0 && at < len(c.load) && c.load[at] < spare {
-		if i, ok := c.least(); ok && c.load[i] <= c.load[at] && int(c.load[at]) <= 2*int(c.load[i]) {
+// call if it holds at most twice as many calls as the least loaded one, or if it is wide.
+func (c *Credits) TakeNear(affinity uint32, alone bool) (uint16, bool) {
+	if at := int(affinity) - 1; at >= 0 && at < len(c.load) && c.load[at] < spare && c.Suits(uint16(at), alone) {
+		if i, ok := c.least(alone); ok && (c.IsWide(uint16(at)) || !c.IsWide(uint16(i)) && c.load[i] <= c.load[at] && int(c.load[at]) <= 2*int(c.load[i])) {
 			return uint16(at), true
 		}
 	}
-	return c.Take()
+	return c.Take(alone)
 }
 
 // TakeOwn is like TakeNear, but the preferred slot gets the call whenever it has a free credit. Its
 // window already limits how long the call waits there.
-func (c *Credits) TakeOwn(affinity uint32) (uint16, bool) {
-	if at := int(affinity) - 1; at >= 0 && at < len(c.load) && c.load[at] > 0 && c.load[at] < spare {
+func (c *Credits) TakeOwn(affinity uint32, alone bool) (uint16, bool) {
+	if at := int(affinity) - 1; at >= 0 && at < len(c.load) && c.load[at] > 0 && c.load[at] < spare && c.Accepts(uint16(at), alone) {
 		return uint16(at), true
 	}
-	return c.TakeNear(affinity)
+	return c.TakeNear(affinity, alone)
 }
 
-func (c *Credits) least() (int, bool) {
-	const nobody = 2 * spare
+func (c *Credits) least(alone bool) (int, bool) {
+	const (
+		behindWide = 2 * spare // a call would wait in such a slot, but not in a wide one
+		nobody     = 2 * behindWide
+	)
 	full, over := c.full()
-	if over && c.strict {
+	if over && c.strict && len(c.kinds) == 0 || c.AtCallLimit() {
 		return 0, false
 	}
 	best, at := nobody, 0
@@ -235,8 +250,14 @@ func (c *Credits) least() (int, bool) {
 		case rank > 2*spare:
 			continue
 		}
-		if full && rank < 2 {
+		switch {
+		case !c.Suits(uint16(i), alone):
 			continue
+		case c.IsWide(uint16(i)):
+		case full && rank < 2 || over && c.strict:
+			continue
+		case rank >= 2:
+			rank += behindWide
 		}
 		if rank < best {
 			if best, at = rank, i; best == 0 {

@@ -32,6 +32,7 @@ const (
 	pinned    // a number follows; never below feature level 3
 	versioned // the queues and slots of other versions follow; never below LevelExternal
 	beating   // the free beat slots follow; never below LevelBeatSlots
+	mixed     // the kinds of the slots follow; never below LevelConcurrency
 )
 
 // Running is the status in which a processor's calls are leased.
@@ -99,8 +100,13 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		if flags&beating != 0 {
 			beat = readBeat(&r)
 		}
+		var kinds []slotKind
+		if flags&mixed != 0 {
+			kinds = readKinds(&r)
+		}
 		p.Turns = readTurns(&r)
 		p.Credits = readCredits(&r)
+		p.Credits.kinds = kinds
 		p.Credits.beat = beat
 		p.Credits.versions = slots
 	}
@@ -108,6 +114,7 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		p.Credits.Limit(int(p.Config.GetConcurrency()))
 		p.Credits.SetStrict(p.Config.GetStrict())
 	}
+	p.Credits.LimitCalls(int(p.Config.GetCallLimit()))
 	return p
 }
 
@@ -127,6 +134,9 @@ func (p *Processor) SaveState(tx kv.Tx) {
 	if len(p.Credits.beat) > 0 {
 		flags |= beating
 	}
+	if len(p.Credits.kinds) > 0 {
+		flags |= mixed
+	}
 	if b = append(b, flags); p.Pinned != 0 {
 		b = binary.AppendUvarint(b, p.Pinned)
 	}
@@ -135,6 +145,9 @@ func (p *Processor) SaveState(tx kv.Tx) {
 	}
 	if flags&beating != 0 {
 		b = appendBeat(b, p.Credits.beat)
+	}
+	if flags&mixed != 0 {
+		b = appendKinds(b, p.Credits.kinds)
 	}
 	b = p.Credits.append(p.Turns.append(b))
 	tx.Set(append([]byte(states), p.ID...), b)

@@ -21,7 +21,7 @@ func TestCreditsGiveTheLeastLoadedSlotInTurn(t *testing.T) {
 		c.Set(uint16(i), 0, true, false)
 	}
 	take := func() uint16 {
-		i, ok := c.Take()
+		i, ok := c.Take(false)
 		if !ok {
 			t.Fatal("no credit is free")
 		}
@@ -33,8 +33,8 @@ func TestCreditsGiveTheLeastLoadedSlotInTurn(t *testing.T) {
 	for range 6 {
 		got = append(got, take())
 	}
-	if !slices.Equal(got, []uint16{0, 1, 2, 0, 1, 2}) || c.Free() {
-		t.Errorf("taken %v; a credit is free: %v", got, c.Free())
+	if !slices.Equal(got, []uint16{0, 1, 2, 0, 1, 2}) || c.Free(false) {
+		t.Errorf("taken %v; a credit is free: %v", got, c.Free(false))
 	}
 }
 
@@ -56,7 +56,7 @@ func TestOnlySoManySlotsHoldCalls(t *testing.T) {
 			leases, _ := strconv.Atoi(strings.TrimSuffix(slot, "!"))
 			c.Set(c.Open(), leases, slot != "x" && !strings.HasSuffix(slot, "!"), slot == "s")
 		}
-		got, ok := c.Take()
+		got, ok := c.Take(false)
 		if ok != (test.want >= 0) || ok && int(got) != test.want {
 			t.Errorf("%s, %d at most: %d, %v, want %d", test.slots, test.most, got, ok, test.want)
 		}
@@ -129,7 +129,7 @@ func TestStateReadsBackAsItWasWritten(t *testing.T) {
 		p.Credits.Open()
 	}
 	p.Credits.Set(1, 4, true, false)
-	p.Credits.Take()
+	p.Credits.Take(false)
 	p.Turns.Join(7)
 	p.Turns.Join(9)
 	p.Turns.Next()
@@ -149,11 +149,11 @@ func TestTakeOwnKeepsACallOnItsSlotUntilTheWindowIsFull(t *testing.T) {
 	idle, own := c.Open(), c.Open()
 	c.Set(idle, 0, true, false)
 	c.Set(own, 9, true, false)
-	if got, _ := c.TakeOwn(uint32(own) + 1); got != own {
+	if got, _ := c.TakeOwn(uint32(own)+1, false); got != own {
 		t.Errorf("with a free credit: slot %d, want %d", got, own)
 	}
 	c.Set(own, 10, false, false)
-	if got, _ := c.TakeOwn(uint32(own) + 1); got != idle {
+	if got, _ := c.TakeOwn(uint32(own)+1, false); got != idle {
 		t.Errorf("with a full window: slot %d, want %d", got, idle)
 	}
 }

@@ -24,6 +24,7 @@ type turn struct {
 	socket  uint32
 	deficit int64
 	beat    bool // beat slots may take its calls
+	alone   bool // its calls run alone
 }
 
 // Any says whether a socket has a call to lease.
@@ -81,6 +82,9 @@ func (t *Turns) append(b []byte) []byte {
 		if s.beat {
 			number |= beatBit
 		}
+		if s.alone {
+			number |= aloneBit
+		}
 		b = binary.AppendUvarint(b, number)
 		b = binary.AppendVarint(b, s.deficit)
 	}
@@ -91,7 +95,7 @@ func readTurns(r *codec.Reader) Turns {
 	var t Turns
 	for range r.Uint() {
 		number := r.Uint()
-		t.ring = append(t.ring, turn{uint32(number), r.Int(), number&beatBit != 0})
+		t.ring = append(t.ring, turn{uint32(number), r.Int(), number&beatBit != 0, number&aloneBit != 0})
 	}
 	return t
 }

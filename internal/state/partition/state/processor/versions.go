@@ -113,14 +113,14 @@ const (
 
 // VersionSlot returns the least loaded slot of another version. affinity is the index plus 1 of a slot
 // that wins a tie.
-func (p *Processor) VersionSlot(version string, affinity uint32) (index uint16, result Availability) {
+func (p *Processor) VersionSlot(version string, affinity uint32, alone bool) (index uint16, result Availability) {
 	wanted, found := slices.BinarySearch(p.Config.GetVersions(), version)
 	full, over := p.Credits.full()
-	least := messages.MaxWindow
+	least, atCallLimit := messages.MaxWindow, p.Credits.AtCallLimit()
 	for _, s := range p.Credits.versions {
 		switch {
-		case !found || s.version != wanted:
-		case full && s.leases == 0 || over && p.Credits.strict:
+		case !found || s.version != wanted || !p.Credits.Suits(s.index, alone):
+		case atCallLimit || !p.Credits.IsWide(s.index) && (full && s.leases == 0 || over && p.Credits.strict):
 			result = max(result, Limited)
 		case s.leases < least || s.leases == least && uint32(s.index)+1 == affinity:
 			index, least, result = s.index, s.leases, Free

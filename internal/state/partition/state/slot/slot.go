@@ -29,6 +29,9 @@ const fencedBit = 1 << 17
 // beatBit is set in the stored window of a beat slot.
 const beatBit = 1 << 20
 
+// kindShift is the position of a slot's kind in its stored window.
+const kindShift = 21
+
 // MaxName is the longest name that a session or a slot may have: its length
 // stands in one byte.
 const MaxName = 255
@@ -47,8 +50,9 @@ type Slot struct {
 	Spare     bool   // it takes a call only when no other slot of its processor is free
 	Beat      bool   // it takes only the ticks of Celery's periodic tasks
 	LostAfter int64  // milliseconds of silence after which its attempts are dead, or 0 if it is not fenced
+	Kind      messages.SlotKind
 	// Leases are in the order in which they were given. The first one that is
-	// not being aborted runs, unless what told its slot of it was lost.
+	// not being aborted runs, unless what told its slot of it was lost. In a wide slot, all run.
 	Leases []Lease
 }
 
@@ -61,6 +65,17 @@ type Lease struct {
 	// Aborting: the call was cancelled, and the slot has not said yet that it
 	// has stopped. The lease goes on using its credit until then.
 	Aborting bool
+}
+
+// IsWide reports whether the slot runs all its calls concurrently.
+func (s *Slot) IsWide() bool { return s.Kind == messages.SlotKind_SLOT_WIDE }
+
+// Running returns the leases whose calls may have started.
+func (s *Slot) Running() []Lease {
+	if s.IsWide() {
+		return s.Leases
+	}
+	return s.Leases[:min(len(s.Leases), 1)]
 }
 
 // Find gives the place of an attempt among the leases, or -1.
@@ -132,7 +147,7 @@ func (s *Slot) Save(tx kv.Tx) {
 	b = binary.AppendUvarint(b, uint64(s.Index))
 	b = codec.Text(b, s.Node)
 	b = codec.Text(b, s.Commit)
-	window := uint64(s.Window)
+	window := uint64(s.Window) | uint64(s.Kind)<<kindShift
 	if s.Spare {
 		window |= spareBit
 	}
@@ -161,6 +176,8 @@ func decode(n Name, value []byte) *Slot {
 	r := codec.Reader{What: "slot", Rest: value}
 	s := &Slot{Name: n, Processor: r.Text(), Index: uint16(r.Uint()), Node: r.Text(), Commit: r.Text()}
 	window := r.Uint()
+	s.Kind = messages.SlotKind(window >> kindShift)
+	window &= 1<<kindShift - 1
 	s.Window, s.Spare, s.Beat = uint32(window&^(spareBit|fencedBit|beatBit)), window&spareBit != 0, window&beatBit != 0
 	if window&fencedBit != 0 {
 		s.LostAfter = int64(r.Uint())

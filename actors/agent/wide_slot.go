@@ -1,0 +1,352 @@
+package agent
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/elasticcode/flow/actors"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	// wideTickInterval is how often a wide slot with calls adjusts its window.
+	wideTickInterval = 100 * time.Millisecond
+	// laneIdleTimeout is how long a lane without a process of its own waits for another call.
+	laneIdleTimeout = 5 * time.Second
+)
+
+// wideSlot is the actor of a slot that runs all its calls concurrently. It grants, stops and revokes
+// like any slot, but has no worker, and passes each call to a lane.
+type wideSlot struct {
+	slot
+	lanes   map[string]*laneRef    // by actor name, until the actor has stopped
+	idle    []*laneRef             // longest idle first; may include stopped ones
+	byActor map[actorName]*laneRef // the busy lanes that run chains or are homes
+	busy    int
+	failing *laneRef // its worker does not start, and it keeps trying for all
+	parked  bool     // the scheduler counts the idle lanes as a parked worker
+
+	throttle throttle
+	returned []*lease // they could not start, and are released once the window is narrow enough
+	ticks    actors.AlarmClock
+}
+
+// laneRef is a wide slot's record of a lane. Only that slot's actor reads or writes its fields.
+type laneRef struct {
+	pid     *actor.PID
+	job     *job
+	sent    uint64 // leases
+	busy    bool
+	stopped bool
+	actor   actorName // its key in byActor, or zero
+	since   time.Time // when it became busy or idle
+}
+
+type wideTick struct{}
+
+func newWideSlot(st *seat) *wideSlot {
+	w := &wideSlot{slot: slot{seat: st}, lanes: map[string]*laneRef{}, byActor: map[actorName]*laneRef{}}
+	w.wide = w
+	return w
+}
+
+func (w *wideSlot) Receive(c actor.Context) {
+	defer w.tell()
+	if w.worker == workerDetached { // it must start no lane
+		w.receiveDetached(c)
+		return
+	}
+	switch m := c.Message().(type) {
+	case *messages.Starts:
+		w.takeAll(c, m.Starts)
+		w.askForSlots(c)
+	case *laneIdle:
+		w.laneIdle(c, m)
+	case *laneReturns:
+		w.laneReturns(c, m)
+	case *slotStatus:
+		w.laneStatus(c, m)
+	case *messages.Abort:
+		if ref := w.ledger.laneOf(attempt{messages.CallIDFrom(m.Call), m.Attempt}); ref != nil && !ref.stopped {
+			c.Send(ref.pid, &laneAbort{m})
+		} else {
+			w.abort(c, m)
+		}
+	case *messages.PrintedQuery:
+		if ref := w.ledger.laneOf(attempt{messages.CallIDFrom(m.Call), m.GetAfter().GetAttempt()}); ref != nil && !ref.stopped {
+			c.Forward(ref.pid)
+		} else {
+			c.Respond(&messages.PrintedAnswer{})
+		}
+	case *wideTick:
+		w.ticks.Fired()
+		w.tick(c)
+	case *endWorker:
+		w.evicted(c)
+	case *assign:
+		w.assign(c, m)
+	case *actor.Terminated:
+		delete(w.lanes, m.Who.Id)
+		w.proceed(c)
+	case *actor.Started:
+		w.recover(c)
+	case *actor.Restarting, *actor.Stopping:
+		w.ticks.Disarm()
+		w.stopLanes(c)
+		w.leaveGroup()
+		w.slot.Receive(c)
+	default:
+		w.slot.Receive(c)
+	}
+}
+
+func (w *wideSlot) receiveDetached(c actor.Context) {
+	switch c.Message().(type) {
+	case *actor.Stopped, *messages.PrintedQuery:
+		w.slot.Receive(c)
+	}
+}
+
+// recover releases the calls that the lanes of an earlier incarnation held. They have stopped with it.
+func (w *wideSlot) recover(c actor.Context) {
+	for _, held := range w.ledger.list(nil) {
+		l := &lease{attempt: attempt{messages.CallIDFrom(held.Call), held.Attempt}, began: time.Now().UnixMicro()}
+		w.release(c, l, "the slot's actor panicked")
+	}
+	if w.job != nil {
+		w.throttle.open(w.quota())
+	}
+	w.begin(c)
+}
+
+// assign applies a new job immediately. The lanes of the previous job finish their calls meanwhile.
+func (w *wideSlot) assign(c actor.Context, m *assign) {
+	if m.session != w.session {
+		w.open(m.session)
+		w.stopLanes(c)
+		w.leaveGroup()
+		w.job, w.returned = nil, nil
+	}
+	if w.stopping {
+		w.leave(c)
+		return
+	}
+	changed := w.job == nil || !w.job.sameLanes(m.job)
+	w.dirty = w.dirty || changed || w.job.spare != m.job.spare
+	if changed {
+		w.stopIdleLanes(c, time.Now(), 0)
+		if w.failing != nil && !w.failing.busy {
+			w.stopLane(c, w.failing)
+		}
+		w.leaveGroup()
+		w.failing, w.failures = nil, 0
+	}
+	w.job = m.job
+	w.expect(c)
+	if changed {
+		w.throttle.open(w.quota())
+		w.warmUp(c)
+	}
+	w.report(c, &slotStatus{ready: w.failing == nil})
+	w.grant(c)
+}
+
+// sameLanes reports whether the lanes of one job can run the calls of another.
+func (j *job) sameLanes(other *job) bool {
+	return j.same(other) && j.limits == other.limits && j.wide == other.wide
+}
+
+// warmUp starts a worker before the first call, where an ordinary slot would.
+func (w *wideSlot) warmUp(c actor.Context) {
+	if w.key.number == 0 && (w.job.warm != nil || w.job.reserved > 0 || !w.job.spare && w.cpus.spare(w.claim)) {
+		w.rest(w.spawnLane(c))
+		w.tickSoon(c)
+	}
+}
+
+// route passes a call to an idle lane. A call that needs an instance of a running one joins its lane.
+func (w *wideSlot) route(c actor.Context, l *lease) {
+	var name actorName
+	if l.start.RunAhead || l.start.HomeWait > 0 {
+		name = actorOf(l.start)
+	}
+	ref := w.byActor[name]
+	if ref == nil || !ref.job.sameLanes(w.job) {
+		ref = w.takeLane(c)
+		if ref.actor = name; name != (actorName{}) {
+			w.byActor[name] = ref
+		}
+	}
+	ref.sent++
+	w.ledger.place(l.attempt, ref)
+	c.Send(ref.pid, l)
+}
+
+// takeLane returns the lane that was used last, or a new one, and marks it as busy.
+func (w *wideSlot) takeLane(c actor.Context) *laneRef {
+	var ref *laneRef
+	for len(w.idle) > 0 && (ref == nil || ref.stopped) {
+		last := len(w.idle) - 1
+		ref, w.idle[last], w.idle = w.idle[last], nil, w.idle[:last]
+	}
+	if ref == nil || ref.stopped {
+		ref = w.spawnLane(c)
+	}
+	w.busy++
+	ref.busy, ref.since = true, time.Now()
+	w.job.wide.own.setBusy(ref)
+	w.tickSoon(c)
+	return ref
+}
+
+func (w *wideSlot) spawnLane(c actor.Context) *laneRef {
+	ref := &laneRef{job: w.job}
+	st := w.laneSeat(c.Self(), ref)
+	props := actor.PropsFromProducer(func() actor.Actor { return &lane{slot: slot{seat: st}} },
+		actor.WithSupervisor(w.system.OwnerStrategy), w.system.Answering(), w.system.OnPool())
+	ref.pid = c.SpawnPrefix(props, "lane")
+	w.lanes[ref.pid.Id] = ref
+	return ref
+}
+
+func (w *wideSlot) laneIdle(c actor.Context, m *laneIdle) {
+	ref := m.ref
+	if m.received != ref.sent || !ref.busy { // another lease is on its way to it
+		return
+	}
+	w.setIdle(ref)
+	switch {
+	case ref == w.failing:
+	case !m.reusable || !ref.job.sameLanes(w.job):
+		w.stopLane(c, ref)
+	default:
+		w.rest(ref)
+	}
+}
+
+func (w *wideSlot) setIdle(ref *laneRef) {
+	if !ref.busy {
+		return
+	}
+	if w.byActor[ref.actor] == ref {
+		delete(w.byActor, ref.actor)
+	}
+	w.busy--
+	ref.busy, ref.since = false, time.Now()
+	ref.job.wide.own.setBusy(ref)
+}
+
+// rest makes a lane available for the next call.
+func (w *wideSlot) rest(ref *laneRef) {
+	ref.since = time.Now()
+	w.idle = append(w.idle, ref)
+}
+
+// laneStatus closes the window while workers do not start, so that other nodes get the calls.
+func (w *wideSlot) laneStatus(c actor.Context, m *slotStatus) {
+	ref := w.lanes[m.slot]
+	if ref == nil || ref.stopped {
+		return
+	}
+	ref.job.wide.own.note(ref, m)
+	switch {
+	case m.failures > 0 && (w.failing == nil || w.failing == ref) && ref.job.sameLanes(w.job):
+		w.failing, w.failures = ref, m.failures
+		w.idle = deleteLane(w.idle, ref)
+		w.report(c, &slotStatus{message: m.message})
+	case m.failures > 0 && !ref.busy:
+		w.stopLane(c, ref)
+	case m.ready && w.failing == ref:
+		if w.failing, w.failures = nil, 0; !ref.busy {
+			w.rest(ref)
+		}
+		w.report(c, &slotStatus{ready: true})
+		w.tickSoon(c)
+	default:
+		return
+	}
+	w.grant(c)
+}
+
+// stopLane stops a lane and its call.
+func (w *wideSlot) stopLane(c actor.Context, ref *laneRef) {
+	if ref.stopped {
+		return
+	}
+	w.setIdle(ref)
+	ref.stopped = true
+	ref.job.wide.own.remove(ref)
+	c.Stop(ref.pid)
+}
+
+// stopLanes stops all lanes, and reports whether some of them have yet to exit.
+func (w *wideSlot) stopLanes(c actor.Context) (remaining bool) {
+	w.failing, w.idle = nil, nil
+	for _, ref := range w.lanes {
+		w.stopLane(c, ref)
+	}
+	return len(w.lanes) > 0
+}
+
+// stopIdleLanes stops the lanes that have been idle since a given time, except for the last few.
+func (w *wideSlot) stopIdleLanes(c actor.Context, since time.Time, keep int) {
+	for len(w.idle) > keep && !w.idle[0].since.After(since) {
+		w.stopLane(c, w.idle[0])
+		w.idle[0], w.idle = nil, w.idle[1:]
+	}
+}
+
+// evicted stops the idle workers after --idle, or because the node has too many.
+func (w *wideSlot) evicted(c actor.Context) {
+	if w.parked = false; w.busy == 0 {
+		w.stopIdleLanes(c, time.Now(), 0)
+	}
+}
+
+func (w *wideSlot) tickSoon(c actor.Context) {
+	w.ticks.Arm(w.system, c.Self(), time.Now().Add(wideTickInterval), &wideTick{})
+}
+
+// tick adjusts the window, and stops the lanes that are no longer needed.
+func (w *wideSlot) tick(c actor.Context) {
+	if w.job == nil {
+		return
+	}
+	computing := w.adjustWindow()
+	w.grant(c)
+	shares := !w.job.alone()
+	if shares {
+		w.stopIdleLanes(c, time.Now().Add(-laneIdleTimeout), 1)
+	} else if w.job.terms.idle > 0 {
+		w.stopIdleLanes(c, time.Now().Add(-w.job.terms.idle), w.job.reserved)
+	}
+	if parked := w.busy == 0 && len(w.idle) > 0 && w.job.reserved == 0; parked {
+		w.cpus.started(w.claim)
+		w.parked = true
+	} else if w.parked {
+		w.cpus.stopped(w.claim)
+		w.parked = false
+	}
+	if w.busy > 0 || computing || w.throttle.narrowed || shares && len(w.idle) > 1 {
+		w.tickSoon(c)
+	}
+}
+
+// askForSlots notifies the agent if this slot is half full, and the node may run more calls.
+func (w *wideSlot) askForSlots(c actor.Context) {
+	if w.job == nil || w.ledger.size() < messages.MaxWindow/2 {
+		return
+	}
+	if g := w.job.wide; int(g.slots.Load()) < g.mostSlots(w.job) && g.asked.CompareAndSwap(false, true) {
+		c.Send(c.Parent(), &wideSlotsFull{g})
+	}
+}
+
+func isWide(key slotKey) bool { return strings.HasPrefix(key.deployment, wideOf("")) }
+
+func deleteLane(all []*laneRef, ref *laneRef) []*laneRef {
+	return slices.DeleteFunc(all, func(other *laneRef) bool { return other == ref })
+}
