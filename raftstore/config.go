@@ -85,6 +85,8 @@ type Parts struct {
 	// Applied requests the applied index of a replica on another node, and returns 0 if that fails. If
 	// it is nil, no extra log is kept for lagging replicas.
 	Applied func(context.Context, messages.NodeID, Replica) uint64
+	// Report requests the LogReport of a replica on another node. If it is nil, none responds.
+	Report func(context.Context, messages.NodeID, Replica) (LogReport, error)
 	// Clocks says how far the clock is ahead of the other nodes', before it moves a log's time by more than
 	// a minute; it may wait a moment for that. empty: the log has no time yet. nil: it is not known.
 	Clocks func(empty bool) (ahead time.Duration, known bool)

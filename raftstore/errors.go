@@ -47,6 +47,12 @@ func (g *Group) errCramped(op string, short []string) *messages.Error {
 	return e
 }
 
+// proposalFailed returns the error for the caller of a failed proposal.
+func (g *Group) proposalFailed(err error) error {
+	g.watchdog.noteRefusal(err)
+	return g.refusal(opPropose, err)
+}
+
 // refusal says what a failure of raft means to who proposed something.
 func (g *Group) refusal(op string, err error) *messages.Error {
 	var refused *messages.Error

@@ -3,6 +3,7 @@ package raftstore
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -108,4 +109,29 @@ var SealValue = sealValue
 // AwaitQuorum waits until a quorum has responded to requests that were sent after a time.
 func (g *Group) AwaitQuorum(ctx context.Context, after time.Time) error {
 	return g.followed(ctx, g.raft.Load(), after)
+}
+
+// ReadReplica opens the log and the stable store in dir, and describes the entries and the values.
+func ReadReplica(logs Logs, dir string) (text string, err error) {
+	log, stable, err := logs.Open(1, dir, false)
+	if err != nil {
+		return "", err
+	}
+	defer log.Close()
+	defer stable.Close()
+	g, err := openGuard(log, stable, newLogCache(0).group(), func(error) {})
+	if err != nil {
+		return "", err
+	}
+	first, last, err := g.bounds()
+	if err == nil {
+		err = g.checkEntries()
+	}
+	text = fmt.Sprintf("entries %d-%d", first, last)
+	for _, key := range [][]byte{[]byte("CurrentTerm"), voteKey, markKey} {
+		if value, err := g.stable.get(key); err == nil {
+			text += fmt.Sprintf(", %s=%x", key, value)
+		}
+	}
+	return text, err
 }

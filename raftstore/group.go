@@ -34,6 +34,8 @@ type GroupConfig struct {
 	// MayVote says whether this replica may ask another node for its vote, or give that node its own. It
 	// may wait for an answer from there. nil: always.
 	MayVote func(with messages.NodeID) bool
+	// Restored ends the replica's doubt, if it has one. The operator accepts the loss of entries.
+	Restored bool
 	// Opened hears where the log ended, before this replica takes part in anything. nil: nobody listens.
 	Opened func(end uint64)
 	// RecordsGaps reports whether the state machine accepts messages.ClockGap in a state. If it is nil,
@@ -77,6 +79,8 @@ type Group struct {
 	transport atomic.Pointer[transport] // of the raft that runs; nil: none does
 	run       *run                      // the raft that runs; the supervisor's alone
 	ready     leadership
+	led       atomic.Uint64 // the latest term in which this replica was ready to lead
+	watchdog  watchdog
 
 	suspend   chan (<-chan struct{}) // see Suspend
 	suspended atomic.Bool
@@ -120,6 +124,12 @@ func (g *Group) fail(err error) {
 
 func (g *Group) restart() {
 	wake.Up(g.anew)
+}
+
+// restartForSnapshot restarts raft to install a snapshot that raft could not take while it ran.
+func (g *Group) restartForSnapshot() {
+	g.logger.Info("installing a snapshot that is behind or conflicts with the log")
+	g.restart()
 }
 
 // Propose puts a command into the log and gives its result and the index of its
@@ -249,7 +259,6 @@ func (g *Group) supervise() {
 			g.suspended.Store(false)
 		case <-g.anew:
 			if resume == nil { // otherwise, resuming installs it
-				g.logger.Info("installing a snapshot that is behind or conflicts with the log")
 				restart()
 			}
 		case <-g.failed:

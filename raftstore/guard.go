@@ -52,7 +52,10 @@ type guard struct {
 func openGuard(log LogStore, stable StableStore, cache *groupCache, fail func(error)) (*guard, error) {
 	g := &guard{log: log, cache: cache, sizes: new(sizes), fail: fail}
 	g.stable = &votes{guard: g, store: stable}
-	var err error
+	err := g.stable.verify()
+	if err != nil {
+		return nil, err
+	}
 	g.mark, err = openMark(g.stable)
 	return g, err
 }
@@ -217,7 +220,8 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 	for i, l := range logs {
 		sealed[i] = seal(l)
 	}
-	if !slices.ContainsFunc(logs, changesMembers) || plant.On(plant.ChangeSentEarly) {
+	changes := slices.ContainsFunc(logs, changesMembers)
+	if !changes || plant.On(plant.ChangeSentEarly) {
 		g.writing.Store(&logs)
 		defer g.writing.Store(nil)
 		g.tell()
@@ -231,6 +235,12 @@ func (g *guard) StoreLogs(logs []*raft.Log) error {
 	g.cache.add(logs)
 	g.sizes.add(logs)
 	g.mark.appended(logs[len(logs)-1].Index)
+	if changes {
+		// A replica in doubt asks the voters that its log names, so it must never lose this entry unnoticed.
+		if err := g.mark.raise(); err != nil {
+			return err
+		}
+	}
 	g.tell()
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 //
 //	groups/<group>-<incarnation>/          a replica's log
 //	groups/<group>-<incarnation>/kind      written when the log has been made: its format
+//	groups/<group>-<incarnation>/doubt     exists while the replica is in doubt
 //	groups/<group>-<incarnation>.removed/  a replica being removed: the tombstone
 //
 // The replicas' state is in the key-value store.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/fault/plant"
 )
 
@@ -75,6 +76,7 @@ func (g *Group) begin(r *run) bool {
 		if r.raft.State() != raft.Leader {
 			return true // LeaderCh says so next
 		}
+		wake.Up(g.watchdog.work)
 		err := settle(context.Background(), r.raft.Barrier(0), r.stop)
 		if err == nil && r.raft.State() == raft.Leader && r.raft.CurrentTerm() == term {
 			g.logger.Info("this node is now the group's leader", "event", "leader_changed", "term", term)
@@ -82,10 +84,12 @@ func (g *Group) begin(r *run) bool {
 			if plant.On(plant.GapLostOnElection) {
 				g.applier.witness.note(g.time.read(false))
 			}
+			g.led.Store(term)
 			g.ready.set(term)
 			g.events.leading(term)
 			return true
 		}
+		g.watchdog.noteRefusal(err)
 		select {
 		case <-time.After(retryBarrier):
 		case <-r.stop:

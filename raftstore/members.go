@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/messages"
 )
@@ -88,7 +89,9 @@ func (g *Group) change(ctx context.Context, op string, node messages.NodeID, inc
 		}
 	})
 	defer another.Stop()
+	wake.Up(g.watchdog.work)
 	err := settle(ctx, begin(r, id, wait), g.halted)
+	g.watchdog.noteRefusal(err)
 	switch {
 	case err == nil:
 		return nil

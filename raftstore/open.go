@@ -16,6 +16,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 		anew:   make(chan struct{}, 1), closing: make(chan context.Context), halted: make(chan struct{}), ended: make(chan struct{}), failed: make(chan struct{}),
 	}
 	g.suspend = make(chan (<-chan struct{}))
+	g.watchdog.work, g.watchdog.limit = make(chan struct{}, 1), watchdogLimit
 	g.peers = newPeers(g.stored, g.committed)
 	g.peers.mayVote = c.MayVote
 	g.beats = newHeartbeats(s.config.Heartbeat, func() { s.pulse.hurry(c.ID) })
@@ -23,6 +24,10 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 		return nil, err
 	}
 	if err := g.openState(c.Machine); err != nil {
+		return nil, errors.Join(err, g.closeStores())
+	}
+	var err error
+	if g.peers.doubt, err = g.openDoubt(c.Restored); err != nil {
 		return nil, errors.Join(err, g.closeStores())
 	}
 	if c.Bootstrap {
@@ -50,7 +55,7 @@ func (s *Store) openGroup(c GroupConfig) (*Group, error) {
 	}
 	g.recordsGaps = c.RecordsGaps
 	g.dropCache = c.DropCache
-	g.batcher = startBatcher(&g.guard.took, g.newEntry, c.Committed, func(err error) error { return g.refusal(opPropose, err) }, g.apply)
+	g.batcher = startBatcher(&g.guard.took, g.newEntry, c.Committed, g.proposalFailed, g.apply)
 	go g.supervise()
 	return g, nil
 }
@@ -103,7 +108,7 @@ func (g *Group) openState(m Machine) error {
 	if err := g.state.enter(at); err != nil {
 		return err
 	}
-	g.snapshots = &snapshots{group: g.id, dir: g.dir, kv: g.store.parts.KV, state: g.state, identity: g.store.identity, guard: g.guard, conflict: g.restart}
+	g.snapshots = &snapshots{group: g.id, dir: g.dir, kv: g.store.parts.KV, state: g.state, identity: g.store.identity, guard: g.guard, conflict: g.restartForSnapshot}
 	g.snapshots.marker.Store(&mark)
 	if at, err = g.snapshots.resume(at); err != nil {
 		return err

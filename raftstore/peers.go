@@ -18,6 +18,10 @@ type peers struct {
 	commit func(term uint64) (index uint64, ok bool) // what is committed, while this replica leads in a term
 
 	mayVote func(with messages.NodeID) bool // nil: always
+	doubt   *doubt                          // nil unless the replica was in doubt when it was opened
+
+	restsUntil atomic.Pointer[time.Time] // see rest
+	advances   atomic.Uint64             // counts the reports in which a follower's log has grown
 
 	writing func() []*raft.Log // entries that this replica writes to its log now; nil: it is not known
 
@@ -130,6 +134,9 @@ func (p *peers) hand() (done func()) {
 func (p *peers) heard(id raft.ServerID, r report) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if before, ok := p.seen[id]; ok && r.last > before.last {
+		p.advances.Add(1)
+	}
 	p.seen[id] = p.seen[id].hear(r)
 	close(p.heardOf)
 	p.heardOf = make(chan struct{})

@@ -98,6 +98,8 @@ func (g *Group) startRaft() (err error) {
 	r.done.Go(func() { g.watchLeadership(r) })
 	r.done.Go(func() { g.takeSnapshots(r) })
 	r.done.Go(func() { g.beatAgain(r) })
+	r.done.Go(func() { g.watchCommits(r) })
+	r.done.Go(func() { g.resolveDoubt(r) })
 	return nil
 }
 

@@ -120,6 +120,7 @@ type Logs interface {
 	Kind() string
 	// Open opens the log and the stable store, which must not share a file. With
 	// create they may be missing; without, missing ones are an ErrCorrupt.
+	// It calls RecordDoubt before it drops a write that may have been synced.
 	Open(group messages.GroupID, dir string, create bool) (LogStore, StableStore, error)
 }
 
@@ -134,6 +135,12 @@ type Rewriter interface {
 	// Rewrite makes the files anew, of the entries that the log has. Nothing else
 	// may use the log meanwhile.
 	Rewrite() error
+}
+
+// KeyLister is a StableStore that does not detect a damaged key itself.
+type KeyLister interface {
+	// KeysAtOpen returns the keys that the store had when it was opened.
+	KeysAtOpen() [][]byte
 }
 
 // StableStore keeps a few small values. Set returns when they are on disk.

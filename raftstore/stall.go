@@ -28,6 +28,8 @@ func (w *writes) do(write func() error) error {
 	return write()
 }
 
+func (w *writes) pending() bool { return w.ended.Load() < w.begun.Load() }
+
 // check returns how many consecutive checks have found the same write unfinished.
 func (w *writes) check() int {
 	ended := w.ended.Load()

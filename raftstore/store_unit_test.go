@@ -141,8 +141,8 @@ func TestOnlyAnUntouchedReplicaIsBootstrapped(t *testing.T) {
 		prepare func(*Group)
 		writes  string
 	}{
-		"new":                   {func(*Group) {}, "set CurrentTerm, append"},
-		"interrupted bootstrap": {func(g *Group) { g.guard.stable.SetUint64([]byte("CurrentTerm"), 1) }, "set CurrentTerm, append"},
+		"new":                   {func(*Group) {}, "set CurrentTerm, append, set flow.mark"},
+		"interrupted bootstrap": {func(g *Group) { g.guard.stable.SetUint64([]byte("CurrentTerm"), 1) }, "set CurrentTerm, append, set flow.mark"},
 		"later term":            {func(g *Group) { g.guard.stable.SetUint64([]byte("CurrentTerm"), 2) }, ""},
 		"log":                   {func(g *Group) { g.guard.StoreLog(barrierAt(1)) }, ""},
 		"snapshot":              {func(g *Group) { g.snapshots.write(marker{index: 1}) }, ""},

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/elasticcode/flow/internal/conc/wake"
 )
 
 // Suspend stops the replica's raft until resume is closed, and does not wait for the disk. To the other
@@ -39,5 +41,6 @@ func (g *Group) apply(data []byte) raft.ApplyFuture {
 	if t == nil {
 		return boundFuture{}
 	}
+	wake.Up(g.watchdog.work)
 	return boundFuture{g.raft.Load().Apply(data, 0), t.lent.closed}
 }

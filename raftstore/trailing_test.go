@@ -66,6 +66,6 @@ func TestInstalledSnapshotReplacesALongLog(t *testing.T) {
 		g := f.withState()
 		g.guard.truncation.Store(&truncation{step: 1})
 		must(t, g.guard.DeleteRange(1, 2))
-		equal(t, "writes", f.disk.writes.take(), "cut 1-2")
+		equal(t, "writes", f.disk.writes.take(), "set flow.mark, cut 1-2")
 	})
 }

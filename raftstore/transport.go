@@ -108,14 +108,14 @@ const requestPause = 5 * time.Millisecond
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
 
 func (t *transport) RequestVote(_ raft.ServerID, to raft.ServerAddress, req *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if !t.peers.votesWith([]byte(to)) {
+	if !t.peers.supportsVote(req) || !t.peers.campaignsAt(to) {
 		return errAbstains
 	}
 	return t.ask(to, req, resp)
 }
 
 func (t *transport) RequestPreVote(_ raft.ServerID, to raft.ServerAddress, req *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	if !t.peers.votesWith([]byte(to)) {
+	if !t.peers.supportsPreVote(req) || !t.peers.campaignsAt(to) {
 		return errAbstains
 	}
 	return t.ask(to, req, resp)

@@ -33,6 +33,18 @@ func isNotFound(err error) bool { return err != nil && err.Error() == "not found
 
 var errNotFound = errors.New("not found")
 
+// verify reads every stored value. A value whose key is damaged would otherwise just be missing.
+func (v *votes) verify() error {
+	if store, ok := v.store.(KeyLister); ok {
+		for _, key := range store.KeysAtOpen() {
+			if _, err := v.get(key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 func (v *votes) vote() (term uint64, candidate []byte, err error) {
 	b, err := v.get(voteKey)
 	if err != nil {

@@ -50,6 +50,20 @@ type network struct {
 	apart  map[[2]messages.NodeID]bool // links that are cut
 	conns  map[net.Conn][2]messages.NodeID
 	nodes  []*node
+	stores sync.Map // the latest *raftstore.Store of each node
+}
+
+// report requests the report of a node's replica, as another node does.
+func (n *network) report(from, to messages.NodeID) (raftstore.LogReport, error) {
+	n.mu.Lock()
+	blocked := n.cut[from] || n.cut[to] || n.apart[[2]messages.NodeID{from, to}]
+	n.mu.Unlock()
+	if s, ok := n.stores.Load(to); ok && !blocked {
+		if g := s.(*raftstore.Store).Group(testGroup); g != nil {
+			return g.Report()
+		}
+	}
+	return raftstore.LogReport{}, errors.New("unreachable")
 }
 
 func newNetwork() *network {
@@ -250,6 +264,9 @@ func newNode(t testing.TB, n *network, id messages.NodeID) *node {
 	// A busy machine must not move leadership by itself.
 	me.config = raftstore.Config{Dir: me.dir, Node: id, Heartbeat: 500 * time.Millisecond, Election: 500 * time.Millisecond, Lease: 500 * time.Millisecond, RPC: 2 * time.Second}
 	me.parts = raftstore.Parts{Logs: boltlog.Logs{}, Now: time.Now, Logger: logger(t, id)}
+	me.parts.Report = func(_ context.Context, to messages.NodeID, _ raftstore.Replica) (raftstore.LogReport, error) {
+		return n.report(id, to)
+	}
 	t.Cleanup(func() { me.stop() })
 	n.nodes = append(n.nodes, me)
 	return me
@@ -276,6 +293,7 @@ func (n *node) try(bootstrap bool) error {
 		return err
 	}
 	n.store, n.diary = s, &diary{}
+	n.net.stores.Store(n.id, s)
 	n.group, err = s.OpenGroup(raftstore.GroupConfig{ID: testGroup, Incarnation: n.incarnation, Bootstrap: bootstrap, Changed: n.changed,
 		Machine: n.machine, Observer: n.diary, MayVote: n.mayVote, RecordsGaps: n.recordsGaps, Layer: n.net.layer(n.id)})
 	return err

@@ -211,10 +211,13 @@ func (n *Node) open(c *shutdown.Closers) (err error) {
 	applied := func(ctx context.Context, node messages.NodeID, r raftstore.Replica) uint64 {
 		return replica.AppliedAt(ctx, n.peers, node, r)
 	}
+	report := func(ctx context.Context, node messages.NodeID, r raftstore.Replica) (raftstore.LogReport, error) {
+		return replica.LogReportAt(ctx, n.peers, node, r)
+	}
 	if n.store, err = raftstore.Open(raftstore.Config{Dir: n.place.Path, Node: n.self.Node, ReserveBytes: n.boundary.Reserve(),
 		SnapshotBytes: n.config.Snapshot, TrailingBytes: n.config.Snapshot,
 		PageBytes: n.config.Snapshot / 4},
-		raftstore.Parts{KV: n.boundary.KV, Logs: n.boundary.Logs, Pulse: n.peers.PulseLayer(), Now: n.boundary.Now, Free: n.boundary.Free, Other: n.members.DiskStatus, Full: n.isDiskFull, Applied: applied, Clocks: controller.CompareClocks(n.stopping, n.self.Boot, n.members), Logger: n.log, Name: n.members.NameOf}); err != nil {
+		raftstore.Parts{KV: n.boundary.KV, Logs: n.boundary.Logs, Pulse: n.peers.PulseLayer(), Now: n.boundary.Now, Free: n.boundary.Free, Other: n.members.DiskStatus, Full: n.isDiskFull, Applied: applied, Report: report, Clocks: controller.CompareClocks(n.stopping, n.self.Boot, n.members), Logger: n.log, Name: n.members.NameOf}); err != nil {
 		return errors.Join(n.damaged(err), n.boundary.KV.Close())
 	}
 	c.Add("store", func(ctx context.Context) error { n.sayHandover(); return n.store.Close(ctx) })
@@ -248,6 +251,7 @@ func (n *Node) openNetwork(c *shutdown.Closers) (err error) {
 		Peers: n.peers, Tasks: &n.tasks, Log: n.log}
 	n.secrets.StartKeyExchange(n.stopping)
 	n.peers.Handle(replica.KindApplied, n.replicas.ServeApplied)
+	n.peers.Handle(replica.KindLogReport, n.replicas.ServeLogReport)
 	n.peers.Handle(rotation.Kind, n.rotationStep)
 	n.snapshots = &snapshots.Service{Self: n.self, Keys: n.keys, Model: n.model, Replicas: n.replicas, Members: n.members,
 		Streams: n.peers.CopyLayer(), Tasks: &n.tasks, Now: n.boundary.Now, Log: n.log}

@@ -55,6 +55,7 @@ func (r replicaOpener) add(c raftstore.GroupConfig, o observer) error {
 	c.Observer, c.Layer = late, n.peers.RaftLayer(c.ID)
 	c.Opened = func(end uint64) { n.rollback.Opened(c.ID, identity.End{Incarnation: c.Incarnation, Index: end}) }
 	c.MayVote = func(with messages.NodeID) bool { return n.rollback.MayVote(c.ID, with) }
+	c.Restored = n.config.Restored
 	group, err := n.store.OpenGroup(c)
 	if err != nil {
 		return fmt.Errorf("cannot open the replica of %s: %w", c.ID.Name(), err)

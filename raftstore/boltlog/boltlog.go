@@ -38,15 +38,42 @@ func (Logs) Open(_ messages.GroupID, dir string, create bool) (raftstore.LogStor
 
 // OpenStable opens a group's stable values alone, for logs kept otherwise.
 func OpenStable(dir string, create bool) (raftstore.StableStore, error) {
-	return open(filepath.Join(dir, "stable.db"), create)
+	s := new(stableStore)
+	var err error
+	s.BoltStore, err = openVisiting(filepath.Join(dir, "stable.db"), create, func(key []byte) { s.keys = append(s.keys, key) })
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
 }
+
+type stableStore struct {
+	*raftboltdb.BoltStore
+	keys [][]byte
+}
+
+// KeysAtOpen implements raftstore.KeyLister.
+func (s *stableStore) KeysAtOpen() [][]byte { return s.keys }
 
 // lockWait is how long to wait for another process to let go of the file.
 const lockWait = time.Second
 
-func open(path string, create bool) (s *raftboltdb.BoltStore, err error) {
+func open(path string, create bool) (*raftboltdb.BoltStore, error) {
+	return openVisiting(path, create, func([]byte) {})
+}
+
+// openVisiting opens a file, and passes the key of each stored value to visit.
+func openVisiting(path string, create bool, visit func(key []byte)) (s *raftboltdb.BoltStore, err error) {
+	each := func(key []byte, isBucket bool) error {
+		if !isBucket {
+			visit(key)
+		} else if name := string(key); name != "logs" && name != "conf" { // the library would create an empty one instead
+			return damaged("unknown bucket %q", name)
+		}
+		return nil
+	}
 	if !create {
-		if err := check(path); errors.Is(err, fs.ErrNotExist) {
+		if err := prepare(path, filepath.Dir(path), each); errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("cannot open %s: file is missing: %w", path, raftstore.ErrCorrupt)
 		} else if err != nil {
 			return nil, err

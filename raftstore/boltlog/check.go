@@ -17,20 +17,26 @@ import (
 // damage with a panic, which nobody can catch: the node would end without a word
 // of what is wrong.
 func check(path string) error {
+	_, err := inspect(path, nil)
+	return err
+}
+
+// inspect is check, and also returns what it found. It passes each key to visit, unless that is nil.
+func inspect(path string, visit func(key []byte, isBucket bool) error) (*checker, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer f.Close()
-	c := checker{file: f, size: os.Getpagesize(), seen: map[uint64]bool{}}
+	c := &checker{file: f, size: os.Getpagesize(), seen: map[uint64]bool{}, visit: visit}
 	root, err := c.meta()
 	if err == nil {
 		err = c.walk(root, nil, nil, 0)
 	}
 	if err != nil {
-		return fmt.Errorf("check %s: %w", path, err)
+		return nil, fmt.Errorf("check %s: %w", path, err)
 	}
-	return nil
+	return c, nil
 }
 
 type checker struct {
@@ -38,6 +44,8 @@ type checker struct {
 	size  int    // of a page
 	pages uint64 // in use, of the file
 	seen  map[uint64]bool
+	visit func(key []byte, isBucket bool) error
+	metas int // the number of valid meta pages
 }
 
 // Bbolt's format, version 2.
@@ -73,6 +81,7 @@ func (c *checker) meta() (root uint64, err error) {
 		if sum.Sum64() != binary.NativeEndian.Uint64(b[metaLength-8:]) {
 			continue
 		}
+		c.metas++
 		c.size = int(binary.NativeEndian.Uint32(b[8:])) // as it was made
 		if at := binary.NativeEndian.Uint64(b[48:]); !found || at > newest {
 			found, newest = true, at
@@ -104,6 +113,9 @@ func (c *checker) elements(b []byte, id uint64, low, high []byte, depth int) err
 	if pageHeader+count*element > len(b) || depth > maxDepth || flags == branchPage && count == 0 {
 		return damaged("page %d has %d elements at depth %d", id, count, depth)
 	}
+	if !countFits(b, flags, count) {
+		return damaged("page %d has the wrong number of elements: %d", id, count)
+	}
 	keys, err := sortedKeys(b, flags, count, low, high)
 	if err != nil {
 		return fmt.Errorf("page %d: %w", id, err)
@@ -113,14 +125,27 @@ func (c *checker) elements(b []byte, id uint64, low, high []byte, depth int) err
 		at := pageHeader + i*element
 		if flags == branchPage {
 			err = c.walk(binary.NativeEndian.Uint64(b[at+8:]), keys[i], keys[i+1], depth+1)
-		} else {
-			err = c.leaf(b, at, depth)
+		} else if err = c.leaf(b, at, depth); err == nil && c.visit != nil {
+			err = c.visit(keys[i], binary.NativeEndian.Uint32(b[at:])&bucketFlag != 0)
 		}
 		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// countFits reports whether a page's first key directly follows count elements. Pages have no checksum,
+// and bbolt would silently ignore the last keys of a page whose count is too low.
+func countFits(page []byte, flags uint16, count int) bool {
+	if len(page) < pageHeader+element {
+		return count == 0
+	}
+	position := page[pageHeader:]
+	if flags == leafPage {
+		position = position[4:]
+	}
+	return int(binary.NativeEndian.Uint32(position)) == count*element
 }
 
 // sortedKeys returns the keys of a page, or an error if they are out of order or out of bounds.

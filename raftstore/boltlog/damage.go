@@ -29,5 +29,18 @@ func (s *store) GetLog(index uint64, l *raft.Log) error {
 	return Classify(s.BoltStore.GetLog(index, l))
 }
 
+// Prepare checks a file of the replica in dir before bbolt opens it. If one of the two meta pages is
+// invalid, bbolt silently uses the other, which may be the older one. A meta page fits into one sector,
+// so a power loss does not tear it, and Prepare puts the replica in doubt.
+func Prepare(path, dir string) error { return prepare(path, dir, nil) }
+
+func prepare(path, dir string, visit func(key []byte, isBucket bool) error) error {
+	found, err := inspect(path, visit)
+	if err != nil || found.metas == 2 {
+		return err
+	}
+	return raftstore.RecordDoubt(dir, "a meta page of "+path+" is damaged")
+}
+
 // CheckFile returns raftstore.ErrCorrupt if a bbolt file has damage that could crash bbolt.
 func CheckFile(path string) error { return check(path) }

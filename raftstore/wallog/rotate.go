@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
+	"github.com/elasticcode/flow/raftstore"
 	"github.com/elasticcode/flow/raftstore/boltlog"
 )
 
@@ -25,7 +26,7 @@ type mended struct {
 
 // mend finishes, or takes back, what a crash or a full disk has cut short.
 func mend(dir string, files types.VFS) (err error) {
-	if err := boltlog.CheckFile(filepath.Join(dir, metadb.FileName)); err != nil {
+	if err := boltlog.Prepare(filepath.Join(dir, metadb.FileName), filepath.Dir(dir)); err != nil {
 		return err
 	}
 	db := &metadb.BoltMetaDB{}
@@ -33,6 +34,9 @@ func mend(dir string, files types.VFS) (err error) {
 	defer func() { err = errors.Join(err, db.Close()) }()
 	if err != nil {
 		return boltlog.Classify(err)
+	}
+	if len(list.Segments) == 0 { // the library would delete the files and start an empty log
+		return fmt.Errorf("corrupt data: the list of Raft log files is empty: %w", types.ErrCorrupt)
 	}
 	m := &mended{dir, files, segment.NewFiler(dir, files), list}
 	changed := false
@@ -61,7 +65,9 @@ func mend(dir string, files types.VFS) (err error) {
 // fills a segment first and notes that in its list of segments next; when a crash or a
 // full disk comes between, it opens the log, and then takes no append ever again.
 func (m *mended) finishRotation(tail *types.SegmentInfo) (changed bool, err error) {
-	w, err := m.recover(*tail)
+	w, err := m.recover(*tail, func() error {
+		return raftstore.RecordDoubt(filepath.Dir(m.dir), "the end of "+filepath.Join(m.dir, segment.FileName(*tail))+" is damaged")
+	})
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil // it was about to be made, and will be
 	}
@@ -83,13 +89,13 @@ func (m *mended) finishRotation(tail *types.SegmentInfo) (changed bool, err erro
 	return true, nil
 }
 
-// recover opens a segment to write behind its last whole batch.
-func (m *mended) recover(s types.SegmentInfo) (types.SegmentWriter, error) {
+// recover opens a segment to write behind its last whole batch. For doubt, see dropTorn.
+func (m *mended) recover(s types.SegmentInfo, doubt func() error) (types.SegmentWriter, error) {
 	f, err := m.files.OpenWriter(m.dir, segment.FileName(s))
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(dropTorn(f), f.Close()); err != nil {
+	if err := errors.Join(dropTorn(f, doubt), f.Close()); err != nil {
 		return nil, err
 	}
 	return m.filer.RecoverTail(s)
@@ -109,7 +115,7 @@ func (m *mended) sealAgain(s *types.SegmentInfo) (changed bool, err error) {
 	}
 	open := *s
 	open.SealTime, open.IndexStart, open.MaxIndex = time.Time{}, 0, 0
-	w, err := m.recover(open)
+	w, err := m.recover(open, func() error { return nil }) // MaxIndex reveals any loss
 	if err != nil {
 		return false, err
 	}

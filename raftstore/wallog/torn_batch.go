@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 
 	"github.com/hashicorp/raft-wal/types"
 )
@@ -25,41 +26,63 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// dropTorn zeroes a batch that was only partly written because the disk was full or the node
-// crashed. Its entries were never acknowledged.
+// dropTorn zeroes what follows the last complete batch. Usually that is a batch that was only partly
+// written because the disk was full or the node crashed. Its entries were never acknowledged. If it is
+// anything else, dropTorn first calls doubt.
 //
 // The library would leave the batch in place, and treats a segment as sealed if it finds an index
 // frame, even in a torn batch. The earlier entries would then be unreachable.
-func dropTorn(f types.WritableFile) error {
+func dropTorn(f types.WritableFile, doubt func() error) error {
 	end, err := endOfCompleteBatches(f)
 	if err != nil {
 		return err
 	}
-	torn := false
-	none, b := make([]byte, 1<<20), make([]byte, 1<<20)
-	for at := end; ; at += int64(len(b)) {
-		n, err := f.ReadAt(b, at)
-		if err != nil && !errors.Is(err, io.EOF) {
-			return fmt.Errorf("cannot read the end of the Raft log file: %w", err)
+	tail, size, err := readTail(f, end)
+	if err != nil || len(tail) == 0 {
+		return err
+	}
+	words := min(int64(len(tail)+7), size-end) &^ 7 // a file that ends within a word ends early
+	if !(badTail{append(tail, make([]byte, 7)...)[:words], end}).isTorn() {
+		if err := doubt(); err != nil {
+			return err
 		}
-		if from, to := written(b[:n]); from < to {
-			torn = true
-			if _, err := f.WriteAt(none[from:to], at+int64(from)); err != nil {
+	}
+	// Only what was written is cleared, because a full disk has no space for other blocks.
+	for at := 0; at < len(tail); at += tailChunk {
+		if from, to := written(tail[at:min(at+tailChunk, len(tail))]); from < to {
+			if _, err := f.WriteAt(make([]byte, to-from), end+int64(at+from)); err != nil {
 				return fmt.Errorf("cannot erase an interrupted write from the Raft log: %w", err)
 			}
 		}
-		if err != nil {
-			break
-		}
-	}
-	if !torn {
-		return nil
 	}
 	return f.Sync()
 }
 
-// written returns the range of b without leading and trailing zeros. Only that range is cleared,
-// because a full disk has no space for blocks that were never written.
+// tailChunk is how much of a segment's tail is read or cleared at a time.
+const tailChunk = 1 << 20
+
+// readTail returns the bytes from an offset to the last one that is not zero, and the file's size.
+func readTail(f io.ReaderAt, offset int64) (tail []byte, size int64, err error) {
+	b := make([]byte, 8*sector) // enough for a full segment
+	for size = offset; ; {
+		n, err := f.ReadAt(b, size)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return nil, 0, fmt.Errorf("cannot read the end of the Raft log file: %w", err)
+		}
+		if from, to := written(b[:n]); from < to {
+			tail = append(tail, make([]byte, int(size-offset)-len(tail))...)
+			tail = append(tail, b[:to]...)
+		}
+		if size += int64(n); err != nil {
+			return tail, size, nil
+		}
+		if len(b) < tailChunk {
+			b = make([]byte, tailChunk)
+		}
+	}
+}
+
+// written returns the range of b without leading and trailing zeros.
 func written(b []byte) (from, to int) {
 	for from < len(b) && b[from] == 0 {
 		from++
@@ -70,12 +93,15 @@ func written(b []byte) (from, to int) {
 	return from, to
 }
 
-// endOfCompleteBatches returns the end offset of the last complete batch. A batch followed by more data is
-// complete, because the next one starts only after it is synced.
-func endOfCompleteBatches(f io.ReaderAt) (end int64, err error) {
-	var before int64 // end of the second-to-last batch
-	var sum uint32   // expected checksum of the last batch
-	at := int64(segmentHeader)
+// endOfCompleteBatches returns the end offset of the last batch that matches its checksum. The library
+// would silently drop a last batch that does not. Earlier entries are verified when they are read.
+func endOfCompleteBatches(f io.ReaderAt) (int64, error) {
+	type batch struct {
+		start, end int64
+		sum        uint32
+	}
+	var batches []batch
+	start, at := int64(0), int64(segmentHeader)
 	for head := make([]byte, frameHeader); ; {
 		if n, err := f.ReadAt(head, at); n < frameHeader {
 			if err != io.EOF {
@@ -90,22 +116,21 @@ func endOfCompleteBatches(f io.ReaderAt) (end int64, err error) {
 			continue
 		case frameCommit:
 			at += frameHeader
-			before, end, sum = end, at, uint32(size)
+			batches, start = append(batches, batch{start, at, uint32(size)}), at
 			continue
 		}
 		break
 	}
-	if end == 0 || at > end {
-		return end, nil
+	for _, b := range slices.Backward(batches) {
+		got := crc32.New(castagnoli)
+		if _, err := io.Copy(got, io.NewSectionReader(f, b.start, b.end-frameHeader-b.start)); err != nil {
+			return 0, fmt.Errorf("cannot read the last entries of the Raft log: %w", err)
+		}
+		if got.Sum32() == b.sum {
+			return b.end, nil
+		}
 	}
-	got := crc32.New(castagnoli)
-	if _, err := io.Copy(got, io.NewSectionReader(f, before, end-frameHeader-before)); err != nil {
-		return 0, fmt.Errorf("cannot read the last entries of the Raft log: %w", err)
-	}
-	if got.Sum32() != sum {
-		return before, nil
-	}
-	return end, nil
+	return 0, nil
 }
 
 // indexIsValid reports whether a sealed segment's index points to its entries.

@@ -120,6 +120,8 @@ func mutations() []mutation {
 		{bug: plant.CommitPastEnd, points: []string{"slow-request"}},
 		{bug: plant.ChangeSentEarly, corpus: "early-change.json"},
 		{bug: plant.StallIgnored, corpus: "hung-disk.json"},
+		{bug: plant.DoubtIgnored, pkg: "raftstore", test: "TestDamagedTailLosesNoAcknowledgedEntry", story: true},
+		{bug: plant.WatchdogOff, pkg: "raftstore", test: "TestWatchdogRestartsALeaderThatCannotCommit", story: true},
 		{bug: plant.LeapBelieved, corpus: "long/leap.json"},
 		{bug: plant.WentBack, corpus: "rollback.json"},
 		{bug: plant.OutboxLeftBehind, faults: []string{"transfer", "kill"}},

@@ -28,6 +28,8 @@ const (
 	HeardNotKept     Bug = "heard-not-kept"     // what a node has heard of the others' logs is not on its disk
 	StandsUnasked    Bug = "stands-unasked"     // a follower that does not reach its leader has itself elected, though others do
 	StallIgnored     Bug = "stall-ignored"      // a node keeps leading while its disk hangs
+	DoubtIgnored     Bug = "doubt-ignored"      // a replica whose newest write was damaged supports any candidate
+	WatchdogOff      Bug = "watchdog-off"       // a leader that cannot commit keeps leading
 	StatesAsRead     Bug = "states-as-read"     // a restore stops at the states as a backup has read them
 	ShorterCopy      Bug = "shorter-copy"       // what is left of a group goes on from the copy that goes less far
 	ChangeSentEarly  Bug = "change-sent-early"  // followers get a change of members before their leader has written it

@@ -45,6 +45,7 @@ func (rp *Reporter) Info(ctx context.Context) (*messages.NetworkInfo, error) {
 	for _, g := range groups {
 		info.Groups = append(info.Groups, rp.groupInfo(ctx, g, name))
 	}
+	rp.explainDoubts(ctx, info.Groups, due)
 	info.LossesTolerated = lossesTolerated(groups)
 	return info, nil
 }
