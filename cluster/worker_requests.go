@@ -24,6 +24,8 @@ const (
 	KindAnnounce   peer.Kind = 21 // NodeInfo
 	KindLeave      peer.Kind = 22 // WorkerLeaveRequest
 	KindCredential peer.Kind = 23 // WorkerCredentialRequest
+	KindProbeBack  peer.Kind = 27 // WorkerProbeRequest
+	KindLinks      peer.Kind = 28 // NodeLinks
 	KindRepository peer.Kind = 29 // ReadRepositoryRequest
 	KindAllowBlobs peer.Kind = 30 // AllowBlobsRequest; the response is in the form of PackBlobs
 	KindCode       peer.Kind = 31 // CodeRequest

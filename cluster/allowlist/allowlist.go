@@ -66,6 +66,9 @@ type Server interface {
 	// Announce records a node in the model, and Leave takes it out.
 	Announce(ctx context.Context, node *messages.NodeInfo) error
 	Leave(ctx context.Context, node messages.NodeID, q *messages.WorkerLeaveRequest) error
+	// ProbeBack connects to a boot of a node, and RecordLinks records the servers that a node cannot reach.
+	ProbeBack(ctx context.Context, node messages.NodeID, boot uint64) error
+	RecordLinks(ctx context.Context, report *messages.NodeLinks) error
 	// Join runs the join handshake. The other three serve a stream and close it.
 	Join(ctx context.Context, c net.Conn)
 	ServeAPI(ctx context.Context, from peer.Worker, c net.Conn)
@@ -108,6 +111,8 @@ func (l *List) Rules() peer.WorkerRules {
 			cluster.KindView:       handler(l, l.view),
 			cluster.KindAnnounce:   handler(l, l.announce),
 			cluster.KindLeave:      handler(l, l.leave),
+			cluster.KindProbeBack:  handler(l, l.probeBack),
+			cluster.KindLinks:      handler(l, l.links),
 			cluster.KindCredential: handler(l, l.credential),
 			cluster.KindRepository: handler(l, l.repository),
 			cluster.KindCode:       handler(l, l.code),

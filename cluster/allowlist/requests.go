@@ -128,6 +128,16 @@ func (l *List) leave(ctx context.Context, from peer.Worker, q *messages.WorkerLe
 	return nil, l.config.Server.Leave(ctx, from.Node, q)
 }
 
+func (l *List) probeBack(ctx context.Context, from peer.Worker, q *messages.WorkerProbeRequest) ([]byte, error) {
+	return nil, l.config.Server.ProbeBack(ctx, from.Node, q.Boot)
+}
+
+// links records the links of the sender, whichever node the request names.
+func (l *List) links(ctx context.Context, from peer.Worker, q *messages.NodeLinks) ([]byte, error) {
+	q.Node = string(from.Node)
+	return nil, l.config.Server.RecordLinks(ctx, q)
+}
+
 // credential returns a secret or the Git credentials that a processor of the node's pool uses.
 func (l *List) credential(ctx context.Context, from peer.Worker, q *messages.WorkerCredentialRequest) ([]byte, error) {
 	s, found := l.config.Server, ""

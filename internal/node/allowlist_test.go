@@ -32,7 +32,8 @@ import (
 // must check that the request concerns only that node and its pool.
 var (
 	allowedKinds = []peer.Kind{cluster.KindPropose, cluster.KindReadIndex, cluster.KindQuery, actorlink.Kind,
-		cluster.KindView, cluster.KindAnnounce, cluster.KindLeave, cluster.KindRepository, cluster.KindCode, cluster.KindCredential, cluster.KindAllowBlobs}
+		cluster.KindView, cluster.KindAnnounce, cluster.KindLeave, cluster.KindRepository, cluster.KindCode, cluster.KindCredential, cluster.KindAllowBlobs,
+		cluster.KindProbeBack, cluster.KindLinks}
 	// 4 to 11 are the router's: call, await, servers, placements, hosted, await some, digest and poll.
 	// The last two belong to the rollback guard.
 	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, controller.KindProbeDisk, replica.KindApplied, kindHoldBlobs, controller.KindBackupStatus, secrets.KindKeys, kindConfirm, kindClosing, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}

@@ -87,6 +87,9 @@ func Run(ctx context.Context, settings config.Config, level uint32) (err error) 
 		reverse.Go(func() { w.keepReverseConnections(following) })
 		defer func() { stopFollowing(); reverse.Wait() }()
 	}
+	var checking sync.WaitGroup
+	checking.Go(func() { w.newLinkChecker().run(following) })
+	defer func() { stopFollowing(); checking.Wait() }()
 	rejected := make(chan error, 1)
 	go func() { rejected <- w.follow(following) }()
 	select {

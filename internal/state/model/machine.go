@@ -113,6 +113,8 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { return c.nodeUp(m) }, true
 	case *messages.NodeDown:
 		return func() *messages.Error { return c.nodeDown(m) }, true
+	case *messages.NodeLinks:
+		return func() *messages.Error { c.nodeLinks(m); return nil }, true
 	case *messages.NodeRemove:
 		return func() *messages.Error { return c.nodeRemove("remove node", m.Node) }, true
 	case *messages.Rebalance:

@@ -120,6 +120,10 @@ func (c *change) saveNode(info *messages.NodeInfo) *messages.Object {
 	if node.GetNode().GetFeatureLevel() != info.FeatureLevel && FeatureLevel(c) >= messages.LevelPause {
 		since = c.now
 	}
+	var unreachable []string
+	if FeatureLevel(c) >= messages.LevelRepair && node.GetNode().GetBoot() == info.Boot {
+		unreachable = node.GetNode().GetUnreachableServers() // a broken link can make a node go down and up
+	}
 	isolation := ""
 	if FeatureLevel(c) >= messages.LevelApart {
 		isolation = info.Isolation
@@ -130,6 +134,7 @@ func (c *change) saveNode(info *messages.NodeInfo) *messages.Object {
 		Disksize: info.Disksize, Diskusage: info.Diskusage, Cpuload: info.Cpuload, Boot: info.Boot,
 		ApiAddress: info.ApiAddress, PeerAddress: info.PeerAddress, GossipAddress: info.GossipAddress,
 		Version: info.Version, FeatureLevel: info.FeatureLevel, LevelSince: since, Scheduler: cmp.Or(node.GetNode().GetScheduler(), scheduler(c).GetId()), Isolation: isolation,
+		UnreachableServers: unreachable,
 	}}
 	if FeatureLevel(c) >= messages.LevelLabels {
 		node.GetNode().Labels = info.Labels

@@ -124,3 +124,14 @@ func (k checker) workerNodes() error {
 	}
 	return nil
 }
+
+// nodeLinks records the servers that a boot of a worker node cannot reach. It affects no placement,
+// because worker nodes are not trusted.
+func (c *change) nodeLinks(m *messages.NodeLinks) {
+	node := load(c, messages.Kind_KIND_NODE, m.Node)
+	if FeatureLevel(c) < messages.LevelRepair || node == nil || !node.IsWorkerNode() || node.GetNode().Boot != m.Boot {
+		return
+	}
+	node.GetNode().UnreachableServers = m.UnreachableServers
+	c.save(node)
+}

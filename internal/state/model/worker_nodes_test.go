@@ -104,3 +104,28 @@ func TestOnlyLiveWorkerNodesHoldTheFeatureLevel(t *testing.T) {
 		t.Errorf("level %d is due at %d (%t), want level %d a day after %d", level, due, ok, next, upgraded)
 	}
 }
+
+func TestBrokenLinksBelongToOneBootOfAWorkerNode(t *testing.T) {
+	w := atLevel(t, messages.LevelRepair)
+	w.do(joinToken("pool", ""))
+	up := workerUp("w", "pool")
+	up.Node.FeatureLevel = messages.LevelRepair
+	w.do(up)
+	expect := func(name, when string, want int) {
+		t.Helper()
+		if got := named(w.state, messages.Kind_KIND_NODE, name).GetNode().UnreachableServers; len(got) != want {
+			t.Errorf("%s, node %s cannot reach %v", when, name, got)
+		}
+	}
+	w.do(&messages.NodeLinks{Node: "worker-w", Boot: 2, UnreachableServers: []string{"node-a"}})
+	expect("w", "after a report of another boot", 0)
+	w.do(&messages.NodeLinks{Node: "node-a", Boot: 1, UnreachableServers: []string{"node-a"}})
+	expect("a", "after a report for a server", 0)
+	w.do(&messages.NodeLinks{Node: "worker-w", Boot: 1, UnreachableServers: []string{"node-a"}})
+	w.do(&messages.NodeDown{Node: "worker-w", Boot: 1})
+	w.do(up)
+	expect("w", "after it went down and up", 1)
+	up.Node.Boot++
+	w.do(up)
+	expect("w", "after a restart", 0)
+}

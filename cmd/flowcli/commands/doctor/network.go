@@ -46,9 +46,12 @@ func examineNetwork(say view.Wording, info *messages.NetworkInfo, now time.Time)
 	for _, name := range info.Unreachable {
 		findings = append(findings, Finding{"node " + name, Fail, info.SeenBy + say(" cannot reach this node"+peerAddress(info, name), " cannot reach it"), say("check that the machine and flow-node are running, and that no firewall blocks the node's ports", "see whether its machine and flow-node run, and whether the network between them lets its ports through")})
 	}
+	links := examineLinks(info)
+	findings = append(findings, links...)
 	for _, o := range info.Nodes {
 		if !slices.Contains(info.Unreachable, o.Name) && !slices.Contains(info.StalledDisks, o.Name) { // an unreachable node's last report is stale
-			findings = append(findings, examineNode(say, o)...)
+			cut := slices.ContainsFunc(links, func(f Finding) bool { return f.What == "node "+o.Name })
+			findings = append(findings, slices.DeleteFunc(examineNode(say, o), func(f Finding) bool { return cut && f.State == OK })...)
 		}
 	}
 	nodes, losses := len(view.Servers(info)), int(info.LossesTolerated)

@@ -1,0 +1,81 @@
+package workernode
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/cluster"
+	"github.com/elasticcode/flow/cluster/peer"
+	"github.com/elasticcode/flow/messages"
+)
+
+// linkedServers are the servers a, b and c. They record reports in the node's view.
+type linkedServers struct {
+	*linkChecker
+	level   uint32
+	node    *messages.Node
+	cut     []string
+	reports int
+}
+
+func newLinkedServers() *linkedServers {
+	s := &linkedServers{level: messages.LevelRepair, node: &messages.Node{Boot: 1}}
+	s.linkChecker = &linkChecker{boot: 1, log: slog.New(slog.DiscardHandler),
+		view: func() *messages.WorkerView {
+			return &messages.WorkerView{FeatureLevel: s.level, Node: &messages.Object{Spec: &messages.Object_Node{Node: s.node}},
+				Servers: []*messages.ServerAddress{{Node: "a"}, {Node: "b"}, {Node: "c"}}}
+		},
+		send: func(_ context.Context, server messages.NodeID, kind peer.Kind, m proto.Message) error {
+			if slices.Contains(s.cut, string(server)) {
+				return errors.New("timeout")
+			}
+			if kind == cluster.KindLinks {
+				s.node.UnreachableServers = m.(*messages.NodeLinks).UnreachableServers
+				s.reports++
+			}
+			return nil
+		}}
+	return s
+}
+
+// expect runs one check with some links cut.
+func (s *linkedServers) expect(t *testing.T, cut []string, pause time.Duration, recorded ...string) {
+	t.Helper()
+	s.cut = cut
+	if got := s.check(t.Context()); got != pause || !slices.Equal(s.node.UnreachableServers, recorded) {
+		t.Fatalf("with %v cut: pause %v and recorded %v, want %v and %v", cut, got, s.node.UnreachableServers, pause, recorded)
+	}
+}
+
+func TestLinkIsReportedAfterThreeFailuresUntilItWorks(t *testing.T) {
+	s, a := newLinkedServers(), []string{"a"}
+	s.expect(t, a, linkRetryPause)
+	s.expect(t, a, linkRetryPause)
+	s.expect(t, a, brokenLinkInterval, "a")
+	s.expect(t, nil, linkInterval)
+}
+
+func TestOnlyConsecutiveFailuresOfSomeLinksCount(t *testing.T) {
+	s, a, all := newLinkedServers(), []string{"a"}, []string{"a", "b", "c"}
+	for _, between := range [][]string{nil, all, all} {
+		s.expect(t, a, linkRetryPause)
+		s.expect(t, a, linkRetryPause)
+		s.expect(t, between, linkInterval)
+	}
+	if s.reports != 0 {
+		t.Errorf("sent %d reports", s.reports)
+	}
+}
+
+func TestLinksAreNotCheckedBelowTheirLevelOrForAnotherBoot(t *testing.T) {
+	older, restarted := newLinkedServers(), newLinkedServers()
+	older.level, restarted.boot = messages.LevelRepair-1, 2
+	older.expect(t, []string{"a"}, linkInterval)
+	restarted.expect(t, []string{"a"}, linkInterval)
+}
