@@ -321,6 +321,9 @@ func (s *shop) checkHistories(records []*messages.Call) {
 		}
 	}
 	s.t.Logf("%d transfers between %d accounts", transfers, len(s.ops))
+	if !s.t.Failed() {
+		checkForgeries(s.t, s.ops)
+	}
 }
 
 // checkSagas checks that each saga submitted each of its calls once, and ran on one release.
