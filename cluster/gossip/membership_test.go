@@ -205,6 +205,12 @@ func TestOtherNetworksAreRefusedBothWays(t *testing.T) {
 			t.Errorf("%s has %d members", m.Address(), n)
 		}
 	}
+	if got := a.Foreign([]string{"blue"}, time.Hour); len(got) != 1 || got[0].NetworkID != "blue" {
+		t.Errorf("the rejected servers are %v", got)
+	}
+	if other, old := a.Foreign([]string{"green"}, time.Hour), a.Foreign([]string{"blue"}, -1); len(other)+len(old) > 0 {
+		t.Errorf("of another network: %v; outside the period: %v", other, old)
+	}
 	if !strings.Contains(log.String(), "rejected a node from another network") || !strings.Contains(log.String(), "its_network=blue") {
 		t.Errorf("the log does not tell: %s", log.String())
 	}

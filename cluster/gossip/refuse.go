@@ -67,6 +67,7 @@ func (t *table) check(n *memberlist.Node, network string) error {
 		"cannot join a different network: the other node belongs to network %s, but this node belongs to network %s", other, network).
 		WithHint("a node cannot change networks; join a different address, or start with an empty data directory")
 	t.refusal = refusal
+	t.noteForeign(g)
 	if !t.refused[n.Name] {
 		if len(t.refused) >= maxRefused {
 			clear(t.refused)

@@ -30,8 +30,9 @@ type table struct {
 	meta        []byte           // the same, encoded
 	boots       map[string]*boot // by memberlist name
 	subscribers []chan struct{}
-	refused     map[string]bool // logged already
-	refusal     *messages.Error // the last one here, for explain
+	refused     map[string]bool    // logged already
+	foreign     map[string]Foreign // by API address
+	refusal     *messages.Error    // the last one here, for explain
 	clocks      map[messages.NodeID]sample
 	denied      error // why the last node that was to be joined kept this one out
 }
@@ -43,7 +44,7 @@ type boot struct {
 }
 
 func newTable(logger *slog.Logger, id string, now func() time.Time) *table {
-	return &table{logger: logger, id: id, now: now, boots: map[string]*boot{}, refused: map[string]bool{}, clocks: map[messages.NodeID]sample{}}
+	return &table{logger: logger, id: id, now: now, boots: map[string]*boot{}, refused: map[string]bool{}, foreign: map[string]Foreign{}, clocks: map[messages.NodeID]sample{}}
 }
 
 // setSelf changes what this node tells of itself.

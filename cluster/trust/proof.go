@@ -31,6 +31,14 @@ func (i Invites) Proves(now time.Time, user string, proof []byte) bool {
 	return now.Sub(made).Abs() <= proofLife && hmac.Equal(proof, i.identity.Authority().secret.Proof(made, user))
 }
 
+// ReplacementProof returns evidence that a holder of the secret has replaced a network. The nonce comes
+// from the server that checks it.
+func (s *Secret) ReplacementProof(network, nonce string) string {
+	mac := hmac.New(sha256.New, s.derive("replaced network "+network, 32))
+	mac.Write([]byte(nonce))
+	return hex.EncodeToString(mac.Sum(nil))
+}
+
 // Client returns an HTTPS client that connects only to nodes with this authority.
 func (a *Authority) Client() *http.Client {
 	return Invite{authority: fingerprint(a.certificate)}.client()

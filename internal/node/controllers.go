@@ -60,7 +60,7 @@ func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 		monitor,
 		&controller.DiskReclaimer{Boundary: n.boundary, Store: n.store, Log: n.log},
 		&controller.MemoryReleaser{Store: n.store, OwnsProcess: n.config.OwnsProcess},
-		&controller.RefusalWatcher{Self: n.self, Config: n.config, Gossip: n.gossip, Fail: n.fail},
+		&controller.RefusalWatcher{Self: n.self, Config: n.config, Model: n.model, Gossip: n.gossip, Fail: n.fail},
 		&controller.QueueExpirer{Model: n.model, Replicas: n.replicas, Router: n.router, Now: n.boundary.Now, Log: n.log},
 		n.newCodeSweeper(),
 		&controller.Packer{Model: n.model, Router: n.router, Blobs: n.blobs, Secrets: n.secrets, CodeStore: n.codeStore,
@@ -78,6 +78,7 @@ func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 		&controller.Purger{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Peers: n.peers,
 			Router: n.router, Store: n.store, Blobs: n.blobs, Snapshots: n.snapshots, Disk: &n.disk,
 			BackupStatus: n.continuous.Status, Log: n.log},
+		n.knocker,
 	}
 }
 

@@ -83,6 +83,9 @@ func (n *Node) found() error {
 		return fmt.Errorf("cannot bootstrap a network: %v %v", reply.GetError().Err(), err)
 	}
 	n.log.Info("bootstrapped a network", "network", id)
+	if mayHaveLostItsDisk(n.config) {
+		n.door.Founded()
+	}
 	return n.belong(id)
 }
 

@@ -32,6 +32,7 @@ import (
 	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/eventlog"
 	"github.com/elasticcode/flow/internal/node/host"
+	"github.com/elasticcode/flow/internal/node/knock"
 	"github.com/elasticcode/flow/internal/node/membership"
 	"github.com/elasticcode/flow/internal/node/metrics"
 	"github.com/elasticcode/flow/internal/node/replica"
@@ -89,6 +90,9 @@ type Node struct {
 	stalls     *controller.StallWatcher
 	continuous *controller.ContinuousBackup
 
+	door    *knock.Door
+	knocker *knock.Knocker
+
 	workerService *workerservice.Service // set before the API serves
 
 	disk        controller.DiskCondition
@@ -141,6 +145,9 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	}()
 
 	if err := n.open(&closers); err != nil {
+		return err
+	}
+	if err := n.knockFirst(); err != nil {
 		return err
 	}
 	if err := n.profiles(&closers); err != nil {
@@ -280,9 +287,10 @@ func (n *Node) createServices() {
 	n.snapshots.Router, n.snapshots.Blobs = n.router, n.blobs
 	n.codeStore = &codestore.Store{Model: n.model, Router: n.router, Blobs: n.blobs, TestClock: n.config.TestClock}
 	n.createControllers()
+	n.createKnocking()
 	n.status = &status.Reporter{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Gossip: n.gossip,
 		Peers: n.peers, Router: n.router, BackupStatus: n.continuous.Status, Query: n.query, Removed: n.removed,
-		Stopping: n.stopping}
+		Stopping: n.stopping, Foreign: n.foreignServers}
 }
 
 // openWork opens what runs code: sources, workers, actors.
@@ -294,6 +302,7 @@ func (n *Node) openWork(c *shutdown.Closers) (err error) {
 	n.code.Workers.Variables, n.code.Source = n.secrets.Variables, runner.SealedSource{Source: n.code.Source, Unseal: n.secrets.Unseal, AddressToRead: n.model.AddressToRead}
 	n.code.Workers.Level = n.model.Level
 	n.api = n.newAPI()
+	n.api.Handler = n.door.Wrap(n.api.Handler)
 	n.accessMode.Guard = n.api.Guard()
 	if n.identity != nil {
 		n.code.Workers.Token = n.api.Guard().WorkerToken

@@ -32,10 +32,10 @@ func checkForgeries(t *testing.T, histories map[string][]audit.Operation) {
 	beforeLast := standin.Account{Balance: last.Result.Balance - last.Amount, Version: last.Result.Version - 1}
 
 	for name, forged := range map[string][]audit.Operation{
-		"a stale read":                         with(ops, audit.Operation{Invoked: last.Returned + 1, Returned: last.Returned + 2, Result: beforeLast}),
-		"a read of a future write":             with(ops, audit.Operation{Invoked: last.Invoked - 2, Returned: last.Invoked - 1, Result: last.Result}),
-		"a lost write":                         with(ops, audit.Operation{Invoked: last.Returned + 1, Returned: last.Returned + 2, Writes: true, Amount: last.Amount, Result: last.Result}),
-		"a write that no client has sent":      withoutFirst,
+		"a stale read":                          with(ops, audit.Operation{Invoked: last.Returned + 1, Returned: last.Returned + 2, Result: beforeLast}),
+		"a read of a future write":              with(ops, audit.Operation{Invoked: last.Invoked - 2, Returned: last.Invoked - 1, Result: last.Result}),
+		"a lost write":                          with(ops, audit.Operation{Invoked: last.Returned + 1, Returned: last.Returned + 2, Writes: true, Amount: last.Amount, Result: last.Result}),
+		"a write that no client has sent":       withoutFirst,
 		"a write that overtakes an earlier one": with(withoutFirst, late),
 	} {
 		if audit.Linearizable(forged) {

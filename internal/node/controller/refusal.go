@@ -7,6 +7,8 @@ import (
 	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/membership"
+	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/state/model"
 )
 
 // refusalGrace is how long a node that was refused may take to find its own.
@@ -16,6 +18,7 @@ const refusalGrace = 3 * time.Second
 type RefusalWatcher struct {
 	Self   *membership.Self
 	Config config.Config
+	Model  *replica.Model
 	Gossip *gossip.Membership
 	Fail   func(error) // stops the node
 }
@@ -33,6 +36,10 @@ func (w *RefusalWatcher) Run(ctx context.Context) {
 		if m.Alive && m.Info.GetId() != string(w.Self.Node) {
 			return
 		}
+	}
+	// The servers that a recovery has replaced must stop, not this one.
+	if replaced, _ := replica.Read(w.Model, model.RecoveredFrom); len(w.Gossip.Foreign(replaced, time.Minute)) > 0 {
+		return
 	}
 	if err := w.Gossip.Refusal(); err != nil && len(w.Config.Join) > 0 {
 		w.Fail(err)

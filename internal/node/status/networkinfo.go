@@ -39,6 +39,7 @@ func (rp *Reporter) Info(ctx context.Context) (*messages.NetworkInfo, error) {
 	info.Unreachable = rp.Members.Unreachable(info.Nodes)
 	info.StalledDisks = StalledDisks(info.Nodes, rp.Gossip.Members())
 	rp.addBlockedNodes(ctx, info)
+	info.ForeignServers = rp.Foreign()
 	info.Backup = rp.BackupStatus(ctx)
 	info.BackupAt = max(info.BackupAt, info.Backup.GetPosition())
 	groups := rp.groups(ctx, due)

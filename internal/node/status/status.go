@@ -35,6 +35,7 @@ type Reporter struct {
 	Router       *cluster.Router
 	BackupStatus func(context.Context) *messages.BackupStatus
 	Query        func(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error) // reads a local replica
+	Foreign      func() []*messages.ForeignServer
 	Removed      func(messages.NodeID) bool
 	Stopping     context.Context
 }

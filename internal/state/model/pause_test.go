@@ -1,6 +1,7 @@
 package model
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -78,5 +79,26 @@ func TestNetworkContinuesFromItsCopy(t *testing.T) {
 	w.do(setNetwork("network.paused", &messages.Network{}))
 	if slots, _, _ := w.slotsOf("p"); slots != 4 {
 		t.Errorf("resumed it has %d slots", slots)
+	}
+}
+
+func TestOnlyARecoveryReplacesTheFormerNetworks(t *testing.T) {
+	w := atLevel(t, messages.LevelRepair)
+	for _, step := range []struct {
+		id       string
+		replaces bool
+		want     string
+	}{{"net2", true, "net"}, {"net3", true, "net net2"}, {"copy", false, ""}, {"copy2", true, "copy"}} {
+		info := nodeInfo(step.id, 1, 8)
+		info.FeatureLevel = messages.LevelRepair
+		w.index += 1000
+		over := kv.NewOverlay(w.state)
+		if err := Continue(over, w.index, w.now, Successor{ID: step.id, Founder: info, Replaces: step.replaces}); err != nil {
+			t.Fatal(err)
+		}
+		w.state.Commit(over)
+		if got := strings.Join(RecoveredFrom(w.state), " "); got != step.want {
+			t.Errorf("%s replaces %q, want %q", step.id, got, step.want)
+		}
 	}
 }

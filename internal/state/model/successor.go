@@ -13,6 +13,8 @@ type Successor struct {
 	Paused   bool  // the old network may still be doing the same work
 	BackupAt int64 // when the copy was made; 0 if it is not a backup
 	Since    int64 // the time of the copy's last entry, after which records have not aged; 0 if unknown
+	// Replaces is set for a recovery, after which the old network's servers must not run any more.
+	Replaces bool
 	// Again resends all object configuration to the partitions, which may have lost it.
 	Again bool
 	// Emptied lists the partitions that continue without their data. They are configured again.
@@ -36,6 +38,11 @@ func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
 	o.Id = s.ID
 	n := o.GetNetwork()
 	n.NetworkId, n.FormerIds, n.Paused, n.BackupAt = s.ID, append(n.FormerIds, former), s.Paused, max(n.BackupAt, s.BackupAt)
+	if s.Replaces && s.Founder.FeatureLevel >= messages.LevelRepair {
+		n.RecoveredFrom = append(n.RecoveredFrom, former)
+	} else {
+		n.RecoveredFrom = nil
+	}
 	c.save(o)
 	c.interruptErasures()
 	for _, node := range all(c, messages.Kind_KIND_NODE) {
@@ -66,6 +73,12 @@ func Continue(tx kv.Tx, index uint64, now int64, s Successor) error {
 	}
 	return nil
 }
+
+// FormerNetworks returns the IDs of the networks that this one was restored or recovered from.
+func FormerNetworks(view kv.View) []string { return network(view).GetNetwork().GetFormerIds() }
+
+// RecoveredFrom returns the IDs of the networks that this one has replaced.
+func RecoveredFrom(view kv.View) []string { return network(view).GetNetwork().GetRecoveredFrom() }
 
 // resendConfiguration resends the configuration of all objects to the partitions.
 func (c *change) resendConfiguration() {

@@ -29,7 +29,7 @@ func examineNetwork(say view.Wording, info *messages.NetworkInfo, now time.Time)
 		}
 		findings = append(findings, Finding{what, how, details, fix})
 	}
-	findings = examineDisks(info) // first, because they cause other findings
+	findings = append(examineForeignServers(info), examineDisks(info)...) // first, because they cause other findings
 	for _, g := range info.Groups {
 		if g.Problem != "" {
 			findings = append(findings, Finding{view.GroupName(g.Group), Fail, g.Problem, say("restart the missing nodes; if they are permanently lost, see flow-node recover --help", "bring the missing nodes back; for those that are lost for good: flow-node recover --help")})
