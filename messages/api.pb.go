@@ -1544,8 +1544,8 @@ type ProcessorDemand struct {
 	Wanted int32 `protobuf:"varint,5,opt,name=wanted,proto3" json:"wanted,omitempty"`
 	// The number of slots that are placed on nodes.
 	Placed int32 `protobuf:"varint,6,opt,name=placed,proto3" json:"placed,omitempty"`
-	// What keeps more calls from running: `concurrency`, `quota`, `nodes`, `starting`, `paused`,
-	// `stopped` or `failed`. Empty if nothing does.
+	// What keeps more calls from running: `concurrency`, `node_concurrency`, `quota`, `nodes`,
+	// `starting`, `paused`, `stopped` or `failed`. Empty if nothing does.
 	Limit string `protobuf:"bytes,7,opt,name=limit,proto3" json:"limit,omitempty"`
 	// The name of the quota, if that is the limit.
 	Quota string `protobuf:"bytes,8,opt,name=quota,proto3" json:"quota,omitempty"`
@@ -1555,9 +1555,16 @@ type ProcessorDemand struct {
 	// With automatic concurrency, the number of slots that the processor requests. Otherwise 0.
 	Target int32 `protobuf:"varint,10,opt,name=target,proto3" json:"target,omitempty"`
 	// The resources needed to give the processor its `wanted` slots, as far as quotas allow.
-	Demand        map[string]float64 `protobuf:"bytes,400,rep,name=demand,proto3" json:"demand,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Demand map[string]float64 `protobuf:"bytes,400,rep,name=demand,proto3" json:"demand,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	// The number of running calls that share processes. `running` includes them.
+	Shared int64 `protobuf:"varint,500,opt,name=shared,proto3" json:"shared,omitempty"`
+	// How to change the setting `concurrency` so that more calls run. Empty unless calls are queued
+	// while the running calls mostly wait.
+	Advice string `protobuf:"bytes,501,opt,name=advice,proto3" json:"advice,omitempty"`
+	// Whether the processor has reached the limit of 32,768 slots on all nodes together.
+	SlotsExhausted bool `protobuf:"varint,502,opt,name=slots_exhausted,json=slotsExhausted,proto3" json:"slots_exhausted,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ProcessorDemand) Reset() {
@@ -1665,6 +1672,27 @@ func (x *ProcessorDemand) GetDemand() map[string]float64 {
 		return x.Demand
 	}
 	return nil
+}
+
+func (x *ProcessorDemand) GetShared() int64 {
+	if x != nil {
+		return x.Shared
+	}
+	return 0
+}
+
+func (x *ProcessorDemand) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
+func (x *ProcessorDemand) GetSlotsExhausted() bool {
+	if x != nil {
+		return x.SlotsExhausted
+	}
+	return false
 }
 
 // The demand and capacity of a scheduler (a pool of nodes). In both maps, the keys are `cpu`,
@@ -10612,7 +10640,9 @@ type Project struct {
 	// 1, 2 or 3.
 	Edition uint32 `protobuf:"varint,4,opt,name=edition,proto3" json:"edition,omitempty"`
 	// The default name of the processor for the code that the table selects. Empty if it has none.
-	Name          string `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
+	Name string `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
+	// The most calls that each node runs concurrently. 0 if the table does not set it.
+	Concurrency   int32 `protobuf:"varint,6,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10680,6 +10710,13 @@ func (x *Project) GetName() string {
 		return x.Name
 	}
 	return ""
+}
+
+func (x *Project) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
 }
 
 type ListSchedulesRequest struct {
@@ -18787,7 +18824,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"processors\x128\n" +
 	"\n" +
 	"schedulers\x18\x02 \x03(\v2\x18.flow.v1.SchedulerDemandR\n" +
-	"schedulers\"\x89\x03\n" +
+	"schedulers\"\xe5\x03\n" +
 	"\x0fProcessorDemand\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1c\n" +
 	"\tscheduler\x18\x02 \x01(\tR\tscheduler\x12\x1a\n" +
@@ -18800,7 +18837,10 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06silent\x18\t \x01(\bR\x06silent\x12\x16\n" +
 	"\x06target\x18\n" +
 	" \x01(\x05R\x06target\x12=\n" +
-	"\x06demand\x18\x90\x03 \x03(\v2$.flow.v1.ProcessorDemand.DemandEntryR\x06demand\x1a9\n" +
+	"\x06demand\x18\x90\x03 \x03(\v2$.flow.v1.ProcessorDemand.DemandEntryR\x06demand\x12\x17\n" +
+	"\x06shared\x18\xf4\x03 \x01(\x03R\x06shared\x12\x17\n" +
+	"\x06advice\x18\xf5\x03 \x01(\tR\x06advice\x12(\n" +
+	"\x0fslots_exhausted\x18\xf6\x03 \x01(\bR\x0eslotsExhausted\x1a9\n" +
 	"\vDemandEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xc1\x02\n" +
@@ -19558,13 +19598,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\x12*\n" +
 	"\aproject\x18\n" +
 	" \x01(\v2\x10.flow.v1.ProjectR\aproject\x12!\n" +
-	"\fneeds_import\x18\v \x01(\bR\vneedsImport\"u\n" +
+	"\fneeds_import\x18\v \x01(\bR\vneedsImport\"\x97\x01\n" +
 	"\aProject\x12\x12\n" +
 	"\x04file\x18\x01 \x01(\tR\x04file\x12\x16\n" +
 	"\x06module\x18\x02 \x01(\tR\x06module\x12\x10\n" +
 	"\x03app\x18\x03 \x01(\tR\x03app\x12\x18\n" +
 	"\aedition\x18\x04 \x01(\rR\aedition\x12\x12\n" +
-	"\x04name\x18\x05 \x01(\tR\x04name\"\x9f\x01\n" +
+	"\x04name\x18\x05 \x01(\tR\x04name\x12 \n" +
+	"\vconcurrency\x18\x06 \x01(\x05R\vconcurrency\"\x9f\x01\n" +
 	"\x14ListSchedulesRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x14\n" +

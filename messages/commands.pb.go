@@ -12426,9 +12426,11 @@ type Function struct {
 	// The JSON Schema of the named arguments, as in Task.input_schema.
 	InputSchema string `protobuf:"bytes,130,opt,name=input_schema,json=inputSchema,proto3" json:"input_schema,omitempty"`
 	// The edition of the function's project, as in Task.edition.
-	Edition       uint32 `protobuf:"varint,140,opt,name=edition,proto3" json:"edition,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Edition uint32 `protobuf:"varint,140,opt,name=edition,proto3" json:"edition,omitempty"`
+	// The setting `concurrency` of the function's project. 0 if the project does not have it.
+	NodeConcurrency int32 `protobuf:"varint,500,opt,name=node_concurrency,json=nodeConcurrency,proto3" json:"node_concurrency,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Function) Reset() {
@@ -12541,6 +12543,13 @@ func (x *Function) GetInputSchema() string {
 func (x *Function) GetEdition() uint32 {
 	if x != nil {
 		return x.Edition
+	}
+	return 0
+}
+
+func (x *Function) GetNodeConcurrency() int32 {
+	if x != nil {
+		return x.NodeConcurrency
 	}
 	return 0
 }
@@ -13422,6 +13431,7 @@ type SlotTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
 	Slots         int32                  `protobuf:"varint,2,opt,name=slots,proto3" json:"slots,omitempty"`
+	Calls         int32                  `protobuf:"varint,500,opt,name=calls,proto3" json:"calls,omitempty"` // Processor.call_target; from LevelConcurrency on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13466,6 +13476,13 @@ func (x *SlotTarget) GetProcessor() string {
 func (x *SlotTarget) GetSlots() int32 {
 	if x != nil {
 		return x.Slots
+	}
+	return 0
+}
+
+func (x *SlotTarget) GetCalls() int32 {
+	if x != nil {
+		return x.Calls
 	}
 	return 0
 }
@@ -13897,6 +13914,7 @@ type DeploymentReport struct {
 	NextMessage    string                 `protobuf:"bytes,10,opt,name=next_message,json=nextMessage,proto3" json:"next_message,omitempty"`
 	Manifest       *Manifest              `protobuf:"bytes,20,opt,name=manifest,proto3" json:"manifest,omitempty"`                                   // of the app's requested code, until the model has applied that revision
 	ManifestDigest string                 `protobuf:"bytes,21,opt,name=manifest_digest,json=manifestDigest,proto3" json:"manifest_digest,omitempty"` // of the code that serves
+	Concurrency    int32                  `protobuf:"varint,500,opt,name=concurrency,proto3" json:"concurrency,omitempty"`                           // Environment.Concurrency of the code that serves
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -14013,6 +14031,13 @@ func (x *DeploymentReport) GetManifestDigest() string {
 		return x.ManifestDigest
 	}
 	return ""
+}
+
+func (x *DeploymentReport) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
 }
 
 // PlaceReplica sets the replicas that are due of a group.
@@ -17984,7 +18009,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04node\x18\x04 \x01(\tR\x04node\x12\x18\n" +
 	"\alimited\x18\x05 \x01(\bR\alimited\x12\x18\n" +
-	"\achecked\x18\x06 \x01(\x04R\achecked\"\x84\x03\n" +
+	"\achecked\x18\x06 \x01(\x04R\achecked\"\xb0\x03\n" +
 	"\bFunction\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03doc\x18\x02 \x01(\tR\x03doc\x12\x16\n" +
@@ -17999,7 +18024,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aretired\x18\x18 \x01(\bR\aretired\x12*\n" +
 	"\awebhook\x18\x19 \x01(\v2\x10.flow.v1.WebhookR\awebhook\x12\"\n" +
 	"\finput_schema\x18\x82\x01 \x01(\tR\vinputSchema\x12\x19\n" +
-	"\aedition\x18\x8c\x01 \x01(\rR\aedition\"\xa2\x01\n" +
+	"\aedition\x18\x8c\x01 \x01(\rR\aedition\x12*\n" +
+	"\x10node_concurrency\x18\xf4\x03 \x01(\x05R\x0fnodeConcurrency\"\xa2\x01\n" +
 	"\tParameter\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.ArgumentKindR\x04kind\x12\x1f\n" +
@@ -18072,11 +18098,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\trejection\x18\x03 \x01(\tR\trejection:\r\x8a\xb5\x18\t\b\xab\x01\x10\x02\x18\x00 \x01\"J\n" +
 	"\n" +
 	"SetTargets\x12-\n" +
-	"\atargets\x18\x01 \x03(\v2\x13.flow.v1.SlotTargetR\atargets:\r\x8a\xb5\x18\t\b\x91\x01\x10\x02\x18\x00 \x00\"@\n" +
+	"\atargets\x18\x01 \x03(\v2\x13.flow.v1.SlotTargetR\atargets:\r\x8a\xb5\x18\t\b\x91\x01\x10\x02\x18\x00 \x00\"W\n" +
 	"\n" +
 	"SlotTarget\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05slots\x18\x02 \x01(\x05R\x05slots\"\x83\x01\n" +
+	"\x05slots\x18\x02 \x01(\x05R\x05slots\x12\x15\n" +
+	"\x05calls\x18\xf4\x03 \x01(\x05R\x05calls\"\x83\x01\n" +
 	"\fApplyChanges\x12.\n" +
 	"\achanges\x18\x01 \x03(\v2\x14.flow.v1.ModelChangeR\achanges\x12\x12\n" +
 	"\x04adds\x18\x02 \x01(\bR\x04adds\x12\x1b\n" +
@@ -18102,7 +18129,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vdeployments\x18\x03 \x03(\v2\x19.flow.v1.DeploymentReportR\vdeployments\x12)\n" +
 	"\aworkers\x18\x04 \x03(\v2\x0f.flow.v1.ObjectR\aworkers\x12=\n" +
 	"\x10version_manifest\x18\x90\x03 \x01(\v2\x11.flow.v1.ManifestR\x0fversionManifest\x12=\n" +
-	"\x0ebuild_problems\x18\xc2\x03 \x03(\v2\x15.flow.v1.BuildProblemR\rbuildProblems:\f\x8a\xb5\x18\b\bk\x10\x02\x18\x00 \x01\"\x81\x03\n" +
+	"\x0ebuild_problems\x18\xc2\x03 \x03(\v2\x15.flow.v1.BuildProblemR\rbuildProblems:\f\x8a\xb5\x18\b\bk\x10\x02\x18\x00 \x01\"\xa4\x03\n" +
 	"\x10DeploymentReport\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -18118,7 +18145,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\fnext_message\x18\n" +
 	" \x01(\tR\vnextMessage\x12-\n" +
 	"\bmanifest\x18\x14 \x01(\v2\x11.flow.v1.ManifestR\bmanifest\x12'\n" +
-	"\x0fmanifest_digest\x18\x15 \x01(\tR\x0emanifestDigest\"\xb5\x01\n" +
+	"\x0fmanifest_digest\x18\x15 \x01(\tR\x0emanifestDigest\x12!\n" +
+	"\vconcurrency\x18\xf4\x03 \x01(\x05R\vconcurrency\"\xb5\x01\n" +
 	"\n" +
 	"PlaceGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12,\n" +

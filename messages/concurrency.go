@@ -9,11 +9,16 @@ import (
 // MaxConcurrency is the maximum concurrency of a processor, and the default with Auto.
 const MaxConcurrency = 4096
 
+// MaxNodeConcurrency is the maximum of a project's setting concurrency, and of a node's --concurrency.
+const MaxNodeConcurrency = 50_000
+
 // The values of ProcessorDemand.Limit, besides the statuses of a processor.
 const (
 	LimitConcurrency = "concurrency"
 	LimitQuota       = "quota"
 	LimitNodes       = "nodes"
+
+	LimitNodeConcurrency = "node_concurrency"
 )
 
 // The keys of SchedulerDemand that are not named resources.
@@ -28,6 +33,23 @@ func (p *Processor) RequestedSlots() int32 {
 		return p.Target
 	}
 	return p.GetConcurrency()
+}
+
+// SharesProcesses reports whether a processor has the setting concurrency, and no limit that gives
+// every call a process of its own.
+func (p *Processor) SharesProcesses() bool {
+	return p.GetNodeConcurrency() > 0 && p.CanShareProcesses()
+}
+
+// CanShareProcesses reports whether the setting concurrency would let a processor's calls share processes.
+func (p *Processor) CanShareProcesses() bool {
+	return p.GetMemory() == 0 && p.GetCputime() == 0 && p.GetLostAfter() == 0 && len(p.GetResources()) == 0
+}
+
+// LimitsCalls reports whether Concurrency limits a processor's running calls. With shared processes,
+// automatic concurrency has no maximum unless it names one.
+func (p *Processor) LimitsCalls() bool {
+	return !p.SharesProcesses() || !p.Auto || p.Concurrency < MaxConcurrency
 }
 
 // ConcurrencyText returns a processor's concurrency in the form that ParseConcurrency accepts.

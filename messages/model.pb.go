@@ -1135,7 +1135,15 @@ type Processor struct {
 	RolledBack bool `protobuf:"varint,215,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"`
 	// If true, the processor runs the code that its external nodes bring. `resolvedCommit` is then a
 	// version, as `LABEL~HASH`. An app that was deployed from git serves until a version is ready.
-	External      bool `protobuf:"varint,400,opt,name=external,proto3" json:"external,omitempty"`
+	External bool `protobuf:"varint,400,opt,name=external,proto3" json:"external,omitempty"`
+	// The most calls that a node runs concurrently, from the project's setting `concurrency` or the
+	// node's flag. If nodes differ, it is that of the node that started last. 0 without the setting.
+	NodeConcurrency int32 `protobuf:"varint,500,opt,name=node_concurrency,json=nodeConcurrency,proto3" json:"node_concurrency,omitempty"`
+	// The number of CPUs of the node that reported `nodeConcurrency`.
+	NodeCpus int32 `protobuf:"varint,501,opt,name=node_cpus,json=nodeCpus,proto3" json:"node_cpus,omitempty"`
+	// With `auto`, `nodeConcurrency` and a quota, the number of calls that fit into `target` CPUs at
+	// their measured CPU use. 0 until that has been measured.
+	CallTarget    int32 `protobuf:"varint,502,opt,name=call_target,json=callTarget,proto3" json:"call_target,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1751,6 +1759,27 @@ func (x *Processor) GetExternal() bool {
 	return false
 }
 
+func (x *Processor) GetNodeConcurrency() int32 {
+	if x != nil {
+		return x.NodeConcurrency
+	}
+	return 0
+}
+
+func (x *Processor) GetNodeCpus() int32 {
+	if x != nil {
+		return x.NodeCpus
+	}
+	return 0
+}
+
+func (x *Processor) GetCallTarget() int32 {
+	if x != nil {
+		return x.CallTarget
+	}
+	return 0
+}
+
 // The trial of a new commit on a share of a processor's runs.
 type CanaryRun struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2361,7 +2390,9 @@ type Socket struct {
 	RunAhead bool `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`
 	// Whether the socket is paused. It then accepts calls, but starts no call and no retry. Durable
 	// calls that have started continue.
-	CallsPaused   bool `protobuf:"varint,470,opt,name=calls_paused,json=callsPaused,proto3" json:"calls_paused,omitempty"`
+	CallsPaused bool `protobuf:"varint,470,opt,name=calls_paused,json=callsPaused,proto3" json:"calls_paused,omitempty"`
+	// Whether each call has a process of its own, even if the project has the setting `concurrency`.
+	Alone         bool `protobuf:"varint,500,opt,name=alone,proto3" json:"alone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2700,6 +2731,13 @@ func (x *Socket) GetRunAhead() bool {
 func (x *Socket) GetCallsPaused() bool {
 	if x != nil {
 		return x.CallsPaused
+	}
+	return false
+}
+
+func (x *Socket) GetAlone() bool {
+	if x != nil {
+		return x.Alone
 	}
 	return false
 }
@@ -3909,7 +3947,9 @@ type Deployment struct {
 	// Whether the deployment failed because its environment could not be built.
 	Unbuilt bool `protobuf:"varint,9,opt,name=unbuilt,proto3" json:"unbuilt,omitempty"`
 	// The number of slots that keep their CPU and worker even when idle.
-	Kept          int32 `protobuf:"varint,10,opt,name=kept,proto3" json:"kept,omitempty"`
+	Kept int32 `protobuf:"varint,10,opt,name=kept,proto3" json:"kept,omitempty"`
+	// The most calls that the node runs concurrently. 0 without the setting `concurrency`.
+	Concurrency   int32 `protobuf:"varint,500,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4010,6 +4050,13 @@ func (x *Deployment) GetUnbuilt() bool {
 func (x *Deployment) GetKept() int32 {
 	if x != nil {
 		return x.Kept
+	}
+	return 0
+}
+
+func (x *Deployment) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
 	}
 	return 0
 }
@@ -6151,7 +6198,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bdead_age\x185 \x01(\x03B\x04\x98\xb5\x18\x01R\adeadAge\x12#\n" +
 	"\n" +
 	"dead_calls\x186 \x01(\x03B\x04\x98\xb5\x18\x01R\tdeadCallsJ\x04\b\t\x10\n" +
-	"\"\x82\x18\n" +
+	"\"\xee\x18\n" +
 	"\tProcessor\x12\x1e\n" +
 	"\agitrepo\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\agitrepo\x12\x1c\n" +
 	"\x06branch\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06branch\x12\x1c\n" +
@@ -6247,7 +6294,11 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x0fprevious_commit\x18\xd6\x01 \x01(\tR\x0epreviousCommit\x12 \n" +
 	"\vrolled_back\x18\xd7\x01 \x01(\bR\n" +
 	"rolledBack\x12!\n" +
-	"\bexternal\x18\x90\x03 \x01(\bB\x04\x98\xb5\x18\x01R\bexternal\x1a<\n" +
+	"\bexternal\x18\x90\x03 \x01(\bB\x04\x98\xb5\x18\x01R\bexternal\x12*\n" +
+	"\x10node_concurrency\x18\xf4\x03 \x01(\x05R\x0fnodeConcurrency\x12\x1c\n" +
+	"\tnode_cpus\x18\xf5\x03 \x01(\x05R\bnodeCpus\x12 \n" +
+	"\vcall_target\x18\xf6\x03 \x01(\x05R\n" +
+	"callTarget\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01B\t\n" +
@@ -6301,7 +6352,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05mixin\x18\x03 \x01(\bR\x05mixin\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\x04R\aversion\"\xa8\f\n" +
+	"\aversion\x18\x04 \x01(\x04R\aversion\"\xc5\f\n" +
 	"\x06Socket\x12\x1e\n" +
 	"\tprocessor\x18\x01 \x01(\tB\x00R\tprocessor\x12\x1a\n" +
 	"\x05queue\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x05queue\x12\x12\n" +
@@ -6353,7 +6404,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\n" +
 	"keep_bytes\x18\xdc\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepBytes\x12\"\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bB\x04\x98\xb5\x18\x01R\brunAhead\x12(\n" +
-	"\fcalls_paused\x18\xd6\x03 \x01(\bB\x04\x98\xb5\x18\x01R\vcallsPausedB\n" +
+	"\fcalls_paused\x18\xd6\x03 \x01(\bB\x04\x98\xb5\x18\x01R\vcallsPaused\x12\x1b\n" +
+	"\x05alone\x18\xf4\x03 \x01(\bB\x04\x98\xb5\x18\x01R\x05aloneB\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
@@ -6475,7 +6527,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06failed\x18\x03 \x01(\bR\x06failed\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12\x1a\n" +
-	"\bunforked\x18\x05 \x01(\bR\bunforked\"\x90\x02\n" +
+	"\bunforked\x18\x05 \x01(\bR\bunforked\"\xb3\x02\n" +
 	"\n" +
 	"Deployment\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
@@ -6489,7 +6541,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\fnext_message\x18\b \x01(\tR\vnextMessage\x12\x18\n" +
 	"\aunbuilt\x18\t \x01(\bR\aunbuilt\x12\x12\n" +
 	"\x04kept\x18\n" +
-	" \x01(\x05R\x04kept\"\xd1\x02\n" +
+	" \x01(\x05R\x04kept\x12!\n" +
+	"\vconcurrency\x18\xf4\x03 \x01(\x05R\vconcurrency\"\xd1\x02\n" +
 	"\x04User\x12\x1a\n" +
 	"\x05email\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x05email\x12)\n" +
 	"\rpassword_hash\x18\x02 \x01(\fB\x04\x98\xb5\x18\x01R\fpasswordHash\x12$\n" +

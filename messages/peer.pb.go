@@ -1185,11 +1185,14 @@ type Backlog struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Processor      string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
 	Name           string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Running        int64                  `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`                                     // slots that hold calls
-	Runnable       int64                  `protobuf:"varint,4,opt,name=runnable,proto3" json:"runnable,omitempty"`                                   // calls that would start if a slot were free
-	MeanRunTime    int64                  `protobuf:"varint,5,opt,name=mean_run_time,json=meanRunTime,proto3" json:"mean_run_time,omitempty"`        // microseconds that a runnable call is expected to take
-	OldestRunning  int64                  `protobuf:"varint,6,opt,name=oldest_running,json=oldestRunning,proto3" json:"oldest_running,omitempty"`    // age of the oldest running attempt, in microseconds
-	OldestRunnable int64                  `protobuf:"varint,7,opt,name=oldest_runnable,json=oldestRunnable,proto3" json:"oldest_runnable,omitempty"` // longest wait of a call that is first in its socket, in microseconds
+	Running        int64                  `protobuf:"varint,3,opt,name=running,proto3" json:"running,omitempty"`                                       // slots that hold calls
+	Runnable       int64                  `protobuf:"varint,4,opt,name=runnable,proto3" json:"runnable,omitempty"`                                     // calls that would start if a slot were free
+	MeanRunTime    int64                  `protobuf:"varint,5,opt,name=mean_run_time,json=meanRunTime,proto3" json:"mean_run_time,omitempty"`          // microseconds that a runnable call is expected to take
+	OldestRunning  int64                  `protobuf:"varint,6,opt,name=oldest_running,json=oldestRunning,proto3" json:"oldest_running,omitempty"`      // age of the oldest running attempt, in microseconds
+	OldestRunnable int64                  `protobuf:"varint,7,opt,name=oldest_runnable,json=oldestRunnable,proto3" json:"oldest_runnable,omitempty"`   // longest wait of a call that is first in its socket, in microseconds
+	Shared         int64                  `protobuf:"varint,500,opt,name=shared,proto3" json:"shared,omitempty"`                                       // the part of running that is calls in wide slots
+	RunnableAlone  int64                  `protobuf:"varint,501,opt,name=runnable_alone,json=runnableAlone,proto3" json:"runnable_alone,omitempty"`    // the part of runnable whose sockets have the setting alone
+	SlotsExhausted bool                   `protobuf:"varint,502,opt,name=slots_exhausted,json=slotsExhausted,proto3" json:"slots_exhausted,omitempty"` // the partition accepts no more slots of the processor
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1271,6 +1274,27 @@ func (x *Backlog) GetOldestRunnable() int64 {
 		return x.OldestRunnable
 	}
 	return 0
+}
+
+func (x *Backlog) GetShared() int64 {
+	if x != nil {
+		return x.Shared
+	}
+	return 0
+}
+
+func (x *Backlog) GetRunnableAlone() int64 {
+	if x != nil {
+		return x.RunnableAlone
+	}
+	return 0
+}
+
+func (x *Backlog) GetSlotsExhausted() bool {
+	if x != nil {
+		return x.SlotsExhausted
+	}
+	return false
 }
 
 // StandingsQuery asks how the sockets of a partition stand, those that never had a call left out.
@@ -8355,7 +8379,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"SinksQuery\x12\x12\n" +
 	"\x04sink\x18\x01 \x01(\tR\x04sink\"\x0e\n" +
 	"\fWaitingQuery\"\x0f\n" +
-	"\rBacklogsQuery\"\xe5\x01\n" +
+	"\rBacklogsQuery\"\xd0\x02\n" +
 	"\aBacklog\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -8363,7 +8387,10 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\brunnable\x18\x04 \x01(\x03R\brunnable\x12\"\n" +
 	"\rmean_run_time\x18\x05 \x01(\x03R\vmeanRunTime\x12%\n" +
 	"\x0eoldest_running\x18\x06 \x01(\x03R\roldestRunning\x12'\n" +
-	"\x0foldest_runnable\x18\a \x01(\x03R\x0eoldestRunnable\"\x10\n" +
+	"\x0foldest_runnable\x18\a \x01(\x03R\x0eoldestRunnable\x12\x17\n" +
+	"\x06shared\x18\xf4\x03 \x01(\x03R\x06shared\x12&\n" +
+	"\x0erunnable_alone\x18\xf5\x03 \x01(\x03R\rrunnableAlone\x12(\n" +
+	"\x0fslots_exhausted\x18\xf6\x03 \x01(\bR\x0eslotsExhausted\"\x10\n" +
 	"\x0eStandingsQuery\"\x80\x01\n" +
 	"\bStanding\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +

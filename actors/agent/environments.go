@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -268,7 +269,9 @@ func (b *builder) finish(m *prepared) {
 			e.manifest = m.tried.loaded.Manifest
 			e.manifest.Revision = e.processor.AppRevision()
 			for _, f := range e.manifest.Functions {
-				f.Edition = e.environment.Edition
+				// A Go program has no table, so its manifest declares the concurrency.
+				e.environment.Concurrency = cmp.Or(e.environment.Concurrency, int(f.NodeConcurrency))
+				f.Edition, f.NodeConcurrency = e.environment.Edition, int32(e.environment.Concurrency)
 			}
 			if e.environment.Language == messages.Python {
 				e.environment.Functions = withLazyParameters(e.manifest.Functions)

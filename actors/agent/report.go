@@ -189,7 +189,7 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 	case r.Running > 0:
 		r.Status = "running"
 		if e != nil {
-			r.Message = strings.Join(e.environment.Notes, "\n")
+			r.Message, r.Concurrency = strings.Join(e.environment.Notes, "\n"), int32(e.environment.Concurrency)
 		}
 		r.Message = strings.TrimSpace(r.Message + "\n" + tight)
 	case e != nil && !e.ready:

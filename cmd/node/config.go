@@ -22,8 +22,8 @@ type settings struct {
 	from map[string]string // source by flag name; absent for a default
 }
 
-// commandLineOnly lists the flags that a file cannot set.
-var commandLineOnly = map[string]bool{"config": true, "print-config": true, "version": true, "test-clock": true, "test-relay": true}
+// commandLineOnly lists the flags that a file cannot set, besides the hidden ones.
+var commandLineOnly = map[string]bool{"config": true, "print-config": true, "version": true}
 
 // parse reads the environment, the command line and the configuration file.
 func (s settings) parse(args []string, env func(string) (string, bool)) error {
@@ -78,10 +78,10 @@ func (s settings) read(file string) error {
 
 func (s settings) apply(file string, name, value *yaml.Node) error {
 	flag := s.Lookup(strings.ReplaceAll(name.Value, "_", "-"))
-	if flag == nil || commandLineOnly[flag.Name] {
+	if flag == nil || commandLineOnly[flag.Name] || flag.Hidden {
 		var names []string
 		s.VisitAll(func(flag *pflag.Flag) {
-			if !commandLineOnly[flag.Name] {
+			if !commandLineOnly[flag.Name] && !flag.Hidden {
 				names = append(names, flag.Name)
 			}
 		})
@@ -127,7 +127,7 @@ func (s settings) print(to io.Writer) error {
 	lines := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
 	var errs []error
 	s.VisitAll(func(flag *pflag.Flag) {
-		if commandLineOnly[flag.Name] {
+		if commandLineOnly[flag.Name] || flag.Hidden {
 			return
 		}
 		var value any = flag.Value.String()

@@ -33,6 +33,9 @@ Examples:
   # Replace "celery -A proj worker --beat".
   %[1]s worker --celery proj --beat
 
+  # Run up to 2,000 calls that mostly wait.
+  %[1]s worker --concurrency 2000
+
   # Run compiled Node.js files.
   %[1]s worker --app 'dist/tasks/*.js'
 
@@ -68,6 +71,23 @@ var sharedFlags = [][2]string{
 	{"traces"}, {"log-level"}, {"log-format"}, {"config"}, {"print-config"}, {"version"},
 }
 
+// celeryFlags are the flags of "celery worker" that make no difference here. They are accepted so that
+// an existing command line keeps working.
+var celeryFlags = []struct {
+	name, short string
+	hasValue    bool
+}{
+	{name: "without-mingle"}, {name: "without-gossip"}, {name: "without-heartbeat"}, {name: "disable-prefetch"}, {name: "task-events", short: "E"}, {name: "events"},
+	{"heartbeat-interval", "", true}, {"prefetch-multiplier", "", true}, {"optimization", "O", true},
+}
+
+// ignoredValue is the value of a flag that has no effect.
+type ignoredValue struct{}
+
+func (ignoredValue) String() string   { return "" }
+func (ignoredValue) Set(string) error { return nil }
+func (ignoredValue) Type() string     { return "string" }
+
 // workerOptions are the settings of the command worker.
 type workerOptions struct {
 	config.ExternalOptions
@@ -84,6 +104,8 @@ func (w *workerOptions) flags(all *pflag.FlagSet) *pflag.FlagSet {
 	f.String("celery", "", "Celery `application`, as you would pass it to 'celery -A'")
 	f.StringSliceVarP(&w.queues, "queues", "Q", nil, "comma-separated Celery `queues` to serve (default: those of the application's settings)")
 	f.BoolVar(&w.beat, "beat", false, "run Celery's beat_schedule; each entry fires once, however many nodes have this flag")
+	f.IntVarP(&w.Concurrency, "concurrency", "c", 0, "run up to `N` calls concurrently in shared processes, or in N forked processes for Celery (default: the project's setting, or one call for each CPU)")
+	f.IntVar(&w.MaxCalls, "max-calls", 0, "replace a worker process after it has run `N` calls (default: the processor's --max-calls)")
 	f.StringVar(&w.Release, "release", "", "`label` of this version, such as the image's tag; a hash of the app's source files is added")
 	f.BoolVar(&w.PinnedOnly, "pinned-only", false, "run only the calls that are pinned to this version, and never make it current")
 	f.StringVar(&w.Processor, "processor", "", "without a token, the `name` of the processor (default: the app's package or folder)")
@@ -91,6 +113,12 @@ func (w *workerOptions) flags(all *pflag.FlagSet) *pflag.FlagSet {
 		flag := all.Lookup(shared[0])
 		if f.AddFlag(flag); shared[1] != "" {
 			flag.Usage = shared[1]
+		}
+	}
+	for _, ignored := range celeryFlags {
+		flag := f.VarPF(new(ignoredValue), ignored.name, ignored.short, "has no effect")
+		if flag.Hidden = true; !ignored.hasValue {
+			flag.NoOptDefVal = "true"
 		}
 	}
 	f.Usage = func() { fmt.Fprintf(os.Stdout, workerHelp+"%[2]s", program(), f.FlagUsages()) }
@@ -115,6 +143,17 @@ func (w *workerOptions) read(f *pflag.FlagSet, env func(string) (string, bool)) 
 	}
 	if len(given) > 1 {
 		return errors.New(strings.Join(given, " and ") + " cannot be used together, because a node runs one app")
+	}
+	if w.Concurrency < 0 || w.Concurrency > messages.MaxNodeConcurrency {
+		return fmt.Errorf("--concurrency %d: must be from 1 to %d, or 0 for the default", w.Concurrency, messages.MaxNodeConcurrency)
+	}
+	if w.MaxCalls < 0 {
+		return fmt.Errorf("--max-calls %d: must not be negative", w.MaxCalls)
+	}
+	for _, ignored := range celeryFlags {
+		if f.Changed(ignored.name) {
+			w.CeleryFlag = "--" + ignored.name
+		}
 	}
 	if w.beat {
 		w.AppOptions = append(w.AppOptions, "beat=true")

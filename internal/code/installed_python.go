@@ -60,7 +60,7 @@ func installedPython(ctx context.Context, dir string, p *messages.Processor) (*I
 	if err != nil {
 		return nil, err
 	}
-	e.Edition, e.FixedHashes = table.GetEdition(), table != nil
+	e.Edition, e.FixedHashes, e.Concurrency = table.GetEdition(), table != nil, int(table.GetConcurrency())
 	hash, err := files.hash()
 	return &InstalledApp{e, hash}, err
 }

@@ -43,7 +43,7 @@ func Local(ctx context.Context, dir string, files []string, p *messages.Processo
 	m.Pure = map[string]bool{}
 	e := messages.Environment{Language: m.Language, Dir: dir, Module: m.Name, Overrides: p.GetOverrides(), Env: p.GetEnv()}
 	if m.Table != nil {
-		e.Edition, e.Root = m.Table.Edition, path.Dir(m.Table.File)
+		e.Edition, e.Root, e.Concurrency = m.Table.Edition, path.Dir(m.Table.File), int(m.Table.Concurrency)
 	}
 	if p.GetApp() != "" {
 		e.Module, e.App, e.AppOptions, e.AppPrefix = p.Module, p.App, p.AppOptions, p.AppPrefix

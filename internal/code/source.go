@@ -136,7 +136,7 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 		return "", nil, err
 	}
 	for _, f := range functions {
-		f.Edition = found.Table.GetEdition()
+		f.Edition, f.NodeConcurrency = found.Table.GetEdition(), found.Table.GetConcurrency()
 	}
 	return messages.PinnedCommitIn(image, commit, p.GetOverrides()), functions, nil
 }
@@ -183,7 +183,7 @@ func (s *Source) prepare(ctx context.Context, p *messages.Processor, progress fu
 	e.Debug = s.debugSession(p, c.Commit)
 	e.EarlyVariables = p.GetCommitLevel() >= messages.LevelEarlyVariables
 	if table := c.Module.Table; table != nil {
-		e.Edition, e.Root = table.Edition, path.Dir(table.File)
+		e.Edition, e.Root, e.Concurrency = table.Edition, path.Dir(table.File), int(table.Concurrency)
 	}
 	e.FixedHashes, e.Functions = s.needsFixedHashes(ctx, p, c), s.functionsWithBlobs(ctx, p, c)
 	if p.GetApp() != "" {

@@ -6,6 +6,7 @@ import (
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/messages"
 )
 
 // loops keep the network as it should be.
@@ -95,7 +96,10 @@ func (n *Node) metaLeaderLoops() []loop {
 
 // createControllers creates the controllers that also serve the API or peers. It starts none of them.
 func (n *Node) createControllers() {
-	n.demand = controller.NewDemand(n.replicas, n.router, n.log)
+	slots := func(ctx context.Context, node messages.NodeID) (*messages.NodeSlots, error) {
+		return n.system.Slots(ctx, node, 0)
+	}
+	n.demand = controller.NewDemand(n.replicas, n.router, slots, n.log)
 	n.accessMode = &controller.AccessMode{Self: n.self, Place: n.place, Model: n.model, Router: n.router, Access: n.config.Access,
 		Kick: n.kick, Log: n.log}
 	n.stalls = &controller.StallWatcher{Self: n.self, DataDir: n.place.Path, Replicas: n.replicas, Peers: n.peers, Store: n.store,

@@ -197,6 +197,8 @@ var Socket = []Setting{
 		Help: "delete an actor's state after the actor has been idle for this long, in seconds or with a unit; 0 means never. Applies to every actor of the class"},
 	{Name: "run_ahead", Field: "socket.run_ahead", Form: messages.SettingOptions_SWITCH, Default: "false", Topic: "Limits", InCode: true,
 		Help: "let an actor's method start before the previous one has committed. Use it only for methods without effects outside Flow, because up to 64 can run again after a crash"},
+	{Name: "alone", Field: "socket.alone", Form: messages.SettingOptions_SWITCH, Default: "false", Topic: "Limits", InCode: true,
+		Help: "give each call a process and a CPU of its own, even if the project has the setting concurrency. Use it for code that is not thread-safe, or that waits and then computes"},
 	{Name: "cron", Field: "socket.cron", Form: messages.SettingOptions_CRON, Topic: "Schedule", InCode: true,
 		Help: "cron expression for the schedule, such as '30 6 * * 1-5'"},
 	{Name: "timezone", Field: "socket.timezone", Form: messages.SettingOptions_ZONE, Topic: "Schedule", InCode: true,

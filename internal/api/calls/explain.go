@@ -94,7 +94,7 @@ func Refine(view kv.View, seen func(*messages.Object) bool, why *messages.Explan
 	case why.Cause == model.Stopped, why.Cause == model.Paused:
 		say(why.Cause, "its processor %s is %s", processor.Name, why.Cause)
 	case why.Cause == "turn" && (p.Shortfall == 0 || p.Shortfall < p.RequestedSlots()):
-		if p.Shortfall > 0 {
+		if p.Shortfall > 0 && !p.SharesProcesses() {
 			why.Text += fmt.Sprintf("; its processor has %d of the %d CPU slots it requested", p.RequestedSlots()-p.Shortfall, p.RequestedSlots())
 		}
 	case p.Hostname != "" && !hostUp(view, p.Hostname):

@@ -59,7 +59,7 @@ func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messa
 		now, _ := s.network.Slots(ctx, node, 0) // skip nodes that do not respond
 		lending += countSlots(now, processor.Id, "lending")
 	}
-	if most := processor.GetProcessor().GetConcurrency(); lending > 0 && lending >= int(most) {
+	if most := processor.GetProcessor().GetConcurrency(); lending > 0 && lending >= int(most) && processor.GetProcessor().LimitsCalls() {
 		why.Cause = causeNoSlot
 		why.Text = fmt.Sprintf("every running call of %s is waiting for another call, possibly this one, and -w %s allows no more; raise the concurrency: flowcli update processor %s -w %s",
 			processor.Name, processor.GetProcessor().ConcurrencyText(), processor.Name, doubled(processor.GetProcessor()))

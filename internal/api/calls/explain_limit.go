@@ -13,9 +13,10 @@ import (
 // demandTimeout is how long an explanation waits for the demand, which only adds detail.
 const demandTimeout = 2 * time.Second
 
-// explainLimit reports that a queued call waits because of its processor's -w or a quota.
+// explainLimit reports that a queued call waits because of its processor's -w, its nodes'
+// concurrency or a quota. It adds the advice for calls that mostly wait.
 func (s *Service) explainLimit(ctx context.Context, why *messages.Explanation) {
-	if why.Cause != "turn" {
+	if why.Cause != "turn" && (why.Cause != causeNoCPU || why.State != "queued") {
 		return
 	}
 	var processor *messages.Object
@@ -24,7 +25,19 @@ func (s *Service) explainLimit(ctx context.Context, why *messages.Explanation) {
 		processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, socket.GetSocket().GetProcessor())
 		return nil
 	})
-	switch d, p := s.demandOf(ctx, processor), processor.GetProcessor(); d.GetLimit() {
+	d := s.demandOf(ctx, processor)
+	if why.Cause == "turn" {
+		describeLimit(why, processor, d)
+	}
+	if d.GetAdvice() != "" {
+		why.Text += "; the running calls mostly wait, so " + d.Advice
+	}
+}
+
+func describeLimit(why *messages.Explanation, processor *messages.Object, d *messages.ProcessorDemand) {
+	switch p := processor.GetProcessor(); d.GetLimit() {
+	case messages.LimitNodeConcurrency:
+		why.Text += fmt.Sprintf("; a node's concurrency of %d is the limit", p.NodeConcurrency)
 	case messages.LimitQuota:
 		why.Cause, why.Quota = messages.LimitQuota, d.Quota
 		why.Text += fmt.Sprintf("; quota %s is fully used, so %s has %d of the %d slots it wants", d.Quota, processor.Name, p.Target, d.Wanted)

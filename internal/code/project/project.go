@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
+	"math"
 	"path"
 	"regexp"
 	"slices"
@@ -113,9 +114,9 @@ func invalid(file, format string, args ...any) *messages.Error {
 
 func keysOf(file string) []string {
 	if path.Base(file) == PackageJSON {
-		return []string{"module", "app", "edition", "name"}
+		return []string{"module", "app", "edition", "name", "concurrency"}
 	}
-	return []string{"module", "app", "django", "celery", "edition", "name"}
+	return []string{"module", "app", "django", "celery", "edition", "name", "concurrency"}
 }
 
 // appKinds are the kinds of app, by their key in pyproject.toml.
@@ -139,6 +140,11 @@ func fromTable(file string, table map[string]any) (*messages.Project, error) {
 			default:
 				return nil, invalid(file, "unknown edition %#v", table[key]).WithHint("use the number 1, 2 or 3")
 			}
+		case key == "concurrency":
+			if p.Concurrency = concurrencyOf(table[key]); p.Concurrency == 0 {
+				return nil, invalid(file, "invalid concurrency %#v: must be a whole number from 1 to %d", table[key], messages.MaxNodeConcurrency).
+					WithHint("write the most calls that one node should run concurrently, such as 100, without quotes")
+			}
 		case strings.TrimSpace(text) == "":
 			return nil, invalid(file, "%s must be a string that is not empty", key).WithHint("use the value that you would pass to flowcli spawn --%s", key)
 		case key == "name":
@@ -153,6 +159,18 @@ func fromTable(file string, table map[string]any) (*messages.Project, error) {
 		p.App, p.Module = messages.AppNodeJS, fromRoot(path.Dir(file), p.Module)
 	}
 	return p, nil
+}
+
+// concurrencyOf returns the value of the key concurrency, or 0 if it is invalid.
+func concurrencyOf(value any) int32 {
+	n, _ := value.(float64)
+	if whole, ok := value.(int64); ok {
+		n = float64(whole)
+	}
+	if n < 1 || n > messages.MaxNodeConcurrency || n != math.Trunc(n) {
+		return 0
+	}
+	return int32(n)
 }
 
 // fromRoot rewrites a folder's comma-separated file patterns relative to the repository's root.

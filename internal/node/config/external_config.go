@@ -38,6 +38,10 @@ type ExternalOptions struct {
 	Processor  string // its name, if no token determines it
 	Release    string
 	PinnedOnly bool
+
+	Concurrency int    // if it is 0, the project's setting applies
+	MaxCalls    int    // if it is 0, the processor's setting applies
+	CeleryFlag  string // a flag that is valid only for a Celery app, or ""
 }
 
 // AsExternal returns the configuration of an external node for the app in the working directory. If it
@@ -141,13 +145,20 @@ func (c *Config) findApp(ctx context.Context, o ExternalOptions) error {
 	if len(o.AppOptions) > 0 && app.App != messages.AppCelery {
 		return errors.New("--queues and --beat require a Celery application")
 	}
+	if o.CeleryFlag != "" && app.App != messages.AppCelery {
+		return errors.New(o.CeleryFlag + " requires a Celery application")
+	}
 	// The same files have other sockets under another target or other options.
-	hash := sha256.Sum256(fmt.Appendf(app.Hash, "%q %q %q %d", app.App, app.Module, o.AppOptions, app.Edition))
+	identity := fmt.Appendf(app.Hash, "%q %q %q %d", app.App, app.Module, o.AppOptions, app.Edition)
+	if app.Concurrency > 0 { // the table's key is part of the version, but the flag is not
+		identity = fmt.Appendf(identity, " %d", app.Concurrency)
+	}
+	hash := sha256.Sum256(identity)
 	if app.Commit, err = messages.NewVersion(o.Release, hash[:]); err != nil {
 		return fmt.Errorf("--release: %w", err)
 	}
-	app.AppOptions = o.AppOptions
-	c.Installed = &Installation{app.Environment, o.Arguments}
+	app.AppOptions, app.Concurrency = o.AppOptions, cmp.Or(o.Concurrency, app.Concurrency)
+	c.Installed = &Installation{Environment: app.Environment, Arguments: o.Arguments, MaxCalls: int64(o.MaxCalls)}
 	c.External = &messages.ExternalCode{Processor: cmp.Or(o.Processor, app.Name()), Version: app.Commit,
 		App: app.App, Module: app.Module, AppOptions: o.AppOptions, PinnedOnly: o.PinnedOnly}
 	return nil

@@ -66,3 +66,39 @@ func TestExternalNodeRemovesOnlyAbandonedDirectories(t *testing.T) {
 		t.Errorf("TMPDIR has %v", left)
 	}
 }
+
+func TestOnlyTheTablesConcurrencyIsPartOfTheVersion(t *testing.T) {
+	t.Chdir(t.TempDir())
+	find := func(key string, o ExternalOptions) (c Config, err error) {
+		for name, text := range map[string]string{"shop.py": "", "pyproject.toml": "[tool.elasticcode]\napp = 'shop'\n" + key} {
+			if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err = c.findApp(t.Context(), o)
+		return c, err
+	}
+	versions := map[string]string{} // by the table's key
+	for _, c := range []struct {
+		key        string
+		flag, want int
+	}{{"", 0, 0}, {"", 7, 7}, {"concurrency = 100", 0, 100}, {"concurrency = 100", 7, 7}} {
+		found, err := find(c.key, ExternalOptions{Concurrency: c.flag})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := found.Installed.Environment.Concurrency; got != c.want {
+			t.Errorf("%+v: the concurrency is %d", c, got)
+		}
+		if before, ok := versions[c.key]; ok && before != found.External.Version {
+			t.Errorf("%+v: the flag changed the version", c)
+		}
+		versions[c.key] = found.External.Version
+	}
+	if versions[""] == versions["concurrency = 100"] {
+		t.Error("the key did not change the version")
+	}
+	if _, err := find("", ExternalOptions{CeleryFlag: "--without-mingle"}); err == nil || !strings.Contains(err.Error(), "requires a Celery application") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -6,4 +6,5 @@ import "github.com/elasticcode/flow/messages"
 type Installation struct {
 	Environment messages.Environment
 	Arguments   []string // of a Go program
+	MaxCalls    int64    // replaces the processor's setting, unless it is 0
 }

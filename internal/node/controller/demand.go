@@ -19,6 +19,8 @@ import (
 const (
 	// backlogTimeout is how long a partition can take to respond before it counts as silent.
 	backlogTimeout = 1500 * time.Millisecond
+	// sampleTimeout is how long a node can take to report its slots.
+	sampleTimeout = time.Second
 	// reportMaxAge is the age from which a request for the demand starts a new measurement.
 	reportMaxAge = 500 * time.Millisecond
 )
@@ -27,6 +29,7 @@ const (
 type Demand struct {
 	replicas *replica.Set
 	router   *cluster.Router
+	slots    SlotReader
 	log      *slog.Logger
 
 	requests chan chan<- *messages.DemandReport
@@ -36,13 +39,17 @@ type Demand struct {
 	controller demand.Controller
 	term       uint64
 	snapshot   *demand.Snapshot
-	applied    uint64           // the index at which snapshot was read
-	logged     map[string]int32 // the last logged target, by processor name
+	applied    uint64            // the index at which snapshot was read
+	logged     map[string]int32  // the last logged target, by processor name
+	advised    map[string]string // the last logged advice, by processor name
 }
 
+// A SlotReader returns the slots of a node.
+type SlotReader func(context.Context, messages.NodeID) (*messages.NodeSlots, error)
+
 // NewDemand returns a controller that has not started.
-func NewDemand(replicas *replica.Set, router *cluster.Router, log *slog.Logger) *Demand {
-	return &Demand{replicas: replicas, router: router, log: log, requests: make(chan chan<- *messages.DemandReport)}
+func NewDemand(replicas *replica.Set, router *cluster.Router, slots SlotReader, log *slog.Logger) *Demand {
+	return &Demand{replicas: replicas, router: router, slots: slots, log: log, requests: make(chan chan<- *messages.DemandReport)}
 }
 
 // Latest returns the last report, or nil unless this node leads. The caller must not change it.
@@ -93,7 +100,10 @@ func (d *Demand) stepDemand(ctx context.Context, now time.Duration) *messages.De
 	if err != nil || d.snapshot == nil {
 		return nil
 	}
-	report, targets := d.controller.Step(d.snapshot, d.backlogs(ctx, d.snapshot.Partitions), now)
+	sampled := d.sample(ctx, d.controller.NodesToSample())
+	backlogs := d.backlogs(ctx, d.snapshot.Partitions)
+	d.controller.Observe(sampled(), now)
+	report, targets := d.controller.Step(d.snapshot, backlogs, now)
 	if targets != nil && meta.IsLeader() {
 		limited, cancel := context.WithTimeout(ctx, demand.Interval)
 		defer cancel()
@@ -102,6 +112,30 @@ func (d *Demand) stepDemand(ctx context.Context, now time.Duration) *messages.De
 		}
 	}
 	return report
+}
+
+// sample starts to query nodes concurrently. The caller must call wait, whose result omits the nodes
+// that do not respond.
+func (d *Demand) sample(ctx context.Context, nodes []messages.NodeID) (wait func() map[messages.NodeID]*messages.NodeSlots) {
+	responses := make([]*messages.NodeSlots, len(nodes))
+	var queries sync.WaitGroup
+	for i, node := range nodes {
+		queries.Go(func() {
+			ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+			defer cancel()
+			responses[i], _ = d.slots(ctx, node) // the next step tries again
+		})
+	}
+	return func() map[messages.NodeID]*messages.NodeSlots {
+		queries.Wait()
+		found := map[messages.NodeID]*messages.NodeSlots{}
+		for i, response := range responses {
+			if response != nil {
+				found[nodes[i]] = response
+			}
+		}
+		return found
+	}
 }
 
 // backlogs queries partitions concurrently. The result omits those that do not respond.
@@ -161,17 +195,20 @@ func (d *Demand) Report(ctx context.Context) (*messages.DemandReport, error) {
 	return response.GetDemand(), err
 }
 
-// logDemand logs the processors that have reached a quota, or whose target has doubled or halved
-// since it was last logged.
+// logDemand logs the processors that have reached a quota, that have new advice, or whose target has
+// doubled or halved since it was last logged.
 func (d *Demand) logDemand(before, now *messages.DemandReport) {
 	limited := map[string]string{}
 	for _, p := range before.GetProcessors() {
 		limited[p.Processor] = p.Quota
 	}
-	logged := map[string]int32{}
+	logged, advised := map[string]int32{}, map[string]string{}
 	for _, p := range now.GetProcessors() {
 		if p.Quota != "" && p.Quota != limited[p.Processor] {
 			d.log.Info("quota reached", "event", "quota_reached", "quota", p.Quota, "processor", p.Processor, "wanted", p.Wanted)
+		}
+		if advised[p.Processor] = cmp.Or(p.Advice, d.advised[p.Processor]); advised[p.Processor] != d.advised[p.Processor] {
+			d.log.Info("calls are queued while the running calls mostly wait", "event", "calls_mostly_wait", "processor", p.Processor, "fix", p.Advice)
 		}
 		last := cmp.Or(d.logged[p.Processor], p.Target)
 		if p.Target > 0 && (p.Target >= 2*last || 2*p.Target <= last) {
@@ -180,5 +217,5 @@ func (d *Demand) logDemand(before, now *messages.DemandReport) {
 		}
 		logged[p.Processor] = last
 	}
-	d.logged = logged
+	d.logged, d.advised = logged, advised
 }

@@ -5,8 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/actors/agent"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/messages"
 )
@@ -62,6 +66,40 @@ func (w *workerNode) noteVersion(v *messages.WorkerView) error {
 		w.say("%s", status.Message)
 	}
 	return nil
+}
+
+// noteConcurrency prints how many calls an external node runs, once the network has accepted its app.
+func (w *workerNode) noteConcurrency(v *messages.WorkerView) {
+	if w.config.Installed == nil || !v.GetExternal().GetReady() || w.view.Load().GetExternal().GetReady() {
+		return
+	}
+	switch e := w.config.Installed.Environment; {
+	case v.FeatureLevel >= messages.LevelConcurrency && e.Concurrency == 0 && e.Language != messages.Go: // a Go program sets it in its code
+		w.say("running one call for each CPU; if calls mostly wait, use --concurrency 100")
+	case v.FeatureLevel < messages.LevelConcurrency && e.Concurrency > 0:
+		w.log.Warn("the setting concurrency is ignored until the network is upgraded", "level", v.FeatureLevel, "needs", messages.LevelConcurrency,
+			"fix", "flowcli upgrade check lists the nodes that need an upgrade")
+	}
+}
+
+// applyMaxCalls replaces the processor's --max-calls with that of an external node.
+func (w *workerNode) applyMaxCalls(a *agent.Assignments) {
+	if w.config.Installed == nil || w.config.Installed.MaxCalls == 0 {
+		return
+	}
+	limited := func(o *messages.Object) *messages.Object {
+		if o = proto.CloneOf(o); o != nil { // other goroutines read the view
+			o.GetProcessor().MaxCalls = w.config.Installed.MaxCalls
+		}
+		return o
+	}
+	for i, d := range a.Assignments {
+		a.Assignments[i].Processor, a.Assignments[i].Next = limited(d.Processor), limited(d.Next)
+	}
+	a.Standby = slices.Clone(a.Standby)
+	for i, o := range a.Standby {
+		a.Standby[i] = limited(o)
+	}
 }
 
 // versionProblem returns why an external node that has joined is not ready, or "".

@@ -202,6 +202,7 @@ func (m *membership) poll(ctx context.Context) error {
 	if err := m.noteVersion(v); err != nil {
 		return err
 	}
+	m.noteConcurrency(v)
 	m.view.Store(v)
 	if created := v.GetNode().GetCreated(); created != 0 {
 		if m.created != 0 && m.created != created {
@@ -213,6 +214,7 @@ func (m *membership) poll(ctx context.Context) error {
 	if !m.isUp(v) { // these belong to an earlier boot, which servers could reach at another address
 		a.Assignments, a.Standby = nil, nil
 	}
+	m.applyMaxCalls(&a)
 	m.agent.Assign(a)
 	return nil
 }

@@ -164,7 +164,7 @@ func (c *change) applyManifest(processor *messages.Object, m *messages.Manifest,
 	c.dropReview(processor.Id)
 	p := processor.GetProcessor()
 	p.ManifestRevision, p.ManifestDigest, p.Warnings = m.Revision, m.Digest, m.Warnings
-	chooseAppConcurrency(p, m)
+	c.chooseAppConcurrency(p, m)
 	c.save(processor)
 	return nil
 }
@@ -269,7 +269,7 @@ func (c *change) declareSocket(op string, processor *messages.Object, declared *
 func (c *change) followDeclaration(there *messages.Object, before, spec *messages.Socket) *messages.Error {
 	var fields []string
 	for _, field := range settable(there.Kind) {
-		if field == runAheadField && !knowsRunAhead(c) || field == callsPausedField {
+		if field == runAheadField && !knowsRunAhead(c) || field == aloneField && !knowsNodeConcurrency(c) || field == callsPausedField {
 			continue
 		}
 		if field != "socket.queue" && sameSetting(field, there.GetSocket(), before) && !sameSetting(field, before, spec) {

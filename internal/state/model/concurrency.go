@@ -57,6 +57,9 @@ func anyExpectsConcurrency(functions []*messages.Function) bool {
 // DefaultsToAuto reports whether a new processor with the code of an existing one would get automatic
 // concurrency.
 func DefaultsToAuto(view kv.View, processor string) bool {
+	if load(view, messages.Kind_KIND_PROCESSOR, processor).GetProcessor().GetNodeConcurrency() > 0 {
+		return true
+	}
 	for _, o := range Tasks(view, processor) {
 		if expectsConcurrency(o.GetTask().Kind, o.GetTask().Settings) {
 			return true
@@ -72,8 +75,13 @@ func (c *change) chooseConcurrency(p *messages.Processor, functions []*messages.
 		return
 	}
 	unset := p.Concurrency == 0 && !p.Auto
-	p.ConcurrencyPending, p.Target = unset && (p.App != "" || p.ManageSockets && !anyExpectsConcurrency(functions)), 0
-	if p.Auto = p.Auto || unset && (p.External || anyExpectsConcurrency(functions)); p.Auto && p.Concurrency == 0 {
+	expected := anyExpectsConcurrency(functions)
+	if knowsNodeConcurrency(c) {
+		p.NodeConcurrency, p.NodeCpus, p.CallTarget = declaredConcurrency(c, functions), 0, 0
+		expected = expected || p.NodeConcurrency > 0
+	}
+	p.ConcurrencyPending, p.Target = unset && (p.App != "" || p.ManageSockets && !expected), 0
+	if p.Auto = p.Auto || unset && (p.External || expected); p.Auto && p.Concurrency == 0 {
 		p.Concurrency = MaxConcurrency
 	}
 	boundTarget(p)
@@ -81,9 +89,9 @@ func (c *change) chooseConcurrency(p *messages.Processor, functions []*messages.
 
 // chooseAppConcurrency applies the default concurrency once an app's tasks are known. The app keeps
 // its one slot.
-func chooseAppConcurrency(p *messages.Processor, m *messages.Manifest) {
+func (c *change) chooseAppConcurrency(p *messages.Processor, m *messages.Manifest) {
 	keyed := slices.ContainsFunc(m.Sockets, func(s *messages.AppSocket) bool { return s.Socket.GetPer() != "" })
-	if p.ConcurrencyPending && (keyed || anyExpectsConcurrency(m.Functions)) {
+	if p.ConcurrencyPending && (keyed || anyExpectsConcurrency(m.Functions) || declaredConcurrency(c, m.Functions) > 0) {
 		p.Auto, p.Concurrency, p.Target = true, MaxConcurrency, 1
 	}
 	p.ConcurrencyPending = false
@@ -120,13 +128,20 @@ func (c *change) setTargets(m *messages.SetTargets) *messages.Error {
 	}
 	for _, t := range m.Targets {
 		if o := load(c, messages.Kind_KIND_PROCESSOR, t.Processor); o.GetProcessor().GetAuto() && o.Status != Deleting {
-			o.GetProcessor().Target = t.Slots
+			if o.GetProcessor().Target = t.Slots; knowsNodeConcurrency(c) {
+				o.GetProcessor().CallTarget = t.Calls
+			}
 			boundTarget(o.GetProcessor())
 			c.save(o)
 		}
 	}
 	c.fitTargets()
 	c.place()
+	for _, t := range m.Targets { // the limit on calls can change although no slot moves
+		if o := load(c, messages.Kind_KIND_PROCESSOR, t.Processor); o.GetProcessor().GetCallTarget() != 0 && knowsNodeConcurrency(c) {
+			c.configureProcessor(o)
+		}
+	}
 	return nil
 }
 

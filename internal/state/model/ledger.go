@@ -80,6 +80,11 @@ func NewLedger(view kv.View) *Ledger {
 	return ledger
 }
 
+// LimitsCPUs reports whether a quota limits the CPUs of the processor with the given index.
+func (l *Ledger) LimitsCPUs(processor int) bool {
+	return slices.ContainsFunc(l.charges[processor], func(c charge) bool { return l.limits[c.limit].resource == "" })
+}
+
 // reservedSlots returns the slots that a processor is guaranteed under its quotas.
 func reservedSlots(o *messages.Object) int32 {
 	switch p := o.GetProcessor(); {

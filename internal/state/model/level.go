@@ -77,6 +77,9 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	if !knowsRunAhead(c) && m.Level >= messages.LevelRunAhead {
 		c.adoptRunAhead()
 	}
+	if !knowsNodeConcurrency(c) && m.Level >= messages.LevelConcurrency {
+		c.adoptAlone()
+	}
 	hadIndexes := hasFleet(c)
 	o.GetNetwork().FeatureLevel = m.Level
 	c.save(o)
@@ -91,6 +94,7 @@ func (c *change) raiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	}
 	for _, socket := range all(c, messages.Kind_KIND_SOCKET) {
 		if UsesDurable(socket.GetSocket()) && m.Level >= messages.LevelDurable || keepBytes(c, socket.GetSocket()) != 0 || // stored and ignored until now
+			socket.GetSocket().Alone && m.Level >= messages.LevelConcurrency ||
 			m.Level >= messages.LevelRollouts && load(c, messages.Kind_KIND_TASK, socket.GetSocket().Task).GetTask().GetRetired() {
 			c.configureSocket(socket)
 		}

@@ -59,6 +59,9 @@ func (c *change) checkMailboxUpdate(op string, o *messages.Object, fields []stri
 	if refusal := checkRunAheadUpdate(c, op, o.Name, fields); refusal != nil {
 		return refusal
 	}
+	if refusal := checkAloneUpdate(c, op, o.Name, fields); refusal != nil {
+		return refusal
+	}
 	if !slices.ContainsFunc(fields, func(field string) bool { return slices.Contains(mailboxFields, field) }) {
 		return nil
 	}
@@ -89,8 +92,9 @@ func (c *change) checkPer(op string, o *messages.Object) *messages.Error {
 		WithHint("its arguments are: %s", listed(names))
 }
 
-// configureMailbox adds a socket's kind and key settings to its partition configuration.
+// configureMailbox adds a socket's kind, its key settings and alone to its partition configuration.
 func configureMailbox(view kv.View, s *messages.Socket, m *messages.ConfigureSocket) {
+	m.Alone = s.Alone && knowsNodeConcurrency(view)
 	if !UsesDurable(s) || FeatureLevel(view) < messages.LevelDurable {
 		return
 	}

@@ -190,6 +190,7 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 	if p.Auto && underQuota(c, o) {
 		configuration.Concurrency, configuration.Strict = p.Target, true
 	}
+	configuration.CallLimit = callLimit(c, o)
 	if FeatureLevel(c) >= messages.LevelPins {
 		configuration.Code = codeOf(p)
 		configuration.Code.Restarted = 0

@@ -67,6 +67,7 @@ func (c *change) giveUp(o *messages.Object) bool {
 func (c *change) reported(o, processor *messages.Object, r *messages.DeploymentReport) {
 	p, d := processor.GetProcessor(), o.GetDeployment()
 	code := servingCode(p)
+	wasRunning := o.Status == Running
 	o.Status, o.Message, d.Running, d.Unbuilt = Starting, "", 0, false
 	if r.Commit == code.Commit && !(r.Status == Failed && r.Epoch < code.Restarted) {
 		o.Message = lastOf(withoutSecret(r.Message, p))
@@ -74,6 +75,7 @@ func (c *change) reported(o, processor *messages.Object, r *messages.DeploymentR
 		switch {
 		case d.Running > 0:
 			o.Status = Running
+			c.reportedConcurrency(d, p, r.Concurrency, !wasRunning)
 		case r.Status == Building, r.Status == Failed:
 			o.Status = r.Status
 		}

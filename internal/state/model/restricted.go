@@ -37,7 +37,7 @@ func KnowsPoolLimits(view kv.View, op, subject string) *messages.Error {
 // how the socket's own calls run. All other fields, including new ones, are ignored.
 var harmlessSettings = strings.Fields("processor queue task function kind description wait ordered retries retrydelay no_retry timelimit " +
 	"ratelimit correlate overflow gate_timeout keep_age keep_calls keep_bytes dead_age dead_calls per key_concurrency key_rate max_waiting " +
-	"busy debounce max_wait cache expire run_ahead")
+	"busy debounce max_wait cache expire run_ahead alone")
 
 // maxIgnoredWarnings limits the warnings that restrictManifest adds.
 const maxIgnoredWarnings = 20
@@ -57,6 +57,7 @@ func (c *change) restrictManifest(processor *messages.Object, reported *messages
 			s.Socket = &messages.Socket{}
 		}
 		s.Socket.RunAhead = s.Socket.RunAhead && knowsRunAhead(c) // older replicas drop unknown fields
+		s.Socket.Alone = s.Socket.Alone && knowsNodeConcurrency(c)
 		s.Socket.CallsPaused = false
 		if fields := restoreSettings(s.Socket, declared[name]); len(fields) > 0 {
 			ignored = append(ignored, fmt.Sprintf("ignored these settings of socket %.100s: %s; set them with `flowcli update socket`", name, strings.Join(fields, ", ")))

@@ -38,7 +38,7 @@ func (c *change) followVersion(o *messages.Object, v *messages.StoredVersion, m 
 	c.dropUpdate(o)
 	c.dropReview(o.Id)
 	c.dropRecord(path(previousCodes, o.Id))
-	chooseAppConcurrency(p, m)
+	c.chooseAppConcurrency(p, m)
 	c.save(o)
 	before := readRecord(c, declaredKey(o.Id), new(messages.Manifest))
 	if refusal := c.followManifest(o, m, removal{keep: true}); refusal != nil {

@@ -44,9 +44,9 @@ func Backlogs(view kv.View, now int64) (all []*messages.Backlog) {
 }
 
 func backlogOf(view kv.View, p *processor.Processor, now int64) *messages.Backlog {
-	b := &messages.Backlog{Processor: p.ID, Name: p.Config.Name}
+	b := &messages.Backlog{Processor: p.ID, Name: p.Config.Name, SlotsExhausted: p.Credits.Full()}
 	prefetched := countLeases(view, p, now, b)
-	var queued uint64
+	var queued, alone uint64
 	work := float64(prefetched) * float64(prefetchedRunTime)
 	if p.Leases() && !apply.LoadPartition(view).DiskHold { // more slots would not help during a hold
 		for _, number := range p.Turns.Sockets() {
@@ -59,12 +59,15 @@ func backlogOf(view kv.View, p *processor.Processor, now int64) *messages.Backlo
 				n += admitted(k.Limit, startable(k))
 				b.OldestRunnable = max(b.OldestRunnable, firstWait(view, k, now))
 			}
-			queued += n
+			if queued += n; k.Config.Alone {
+				alone += n
+			}
 			work += float64(n) * float64(meanRunTime(view, k))
 		}
 	}
 	if queued+prefetched > 0 {
 		b.Runnable, b.MeanRunTime = int64(admitted(p.Limit, queued)+prefetched), int64(work/float64(queued+prefetched))
+		b.RunnableAlone = min(int64(alone), b.Runnable)
 	}
 	return b
 }

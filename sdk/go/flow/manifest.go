@@ -14,12 +14,13 @@ import (
 
 const (
 	edition          = 3
+	maxConcurrency   = 50_000 // as messages.MaxNodeConcurrency
 	actorIDParameter = "actor_id"
 	inputParameter   = "input" // of a function whose input is not a struct
 )
 
 // workerOptions names the options of handlers that are not settings of their sockets.
-var workerOptions = []string{"readonly", "pure", "uses", "around", "context_deadline", "ignore_unknown_fields"}
+var workerOptions = []string{"readonly", "pure", "uses", "around", "context_deadline", "ignore_unknown_fields", "node_concurrency"}
 
 // An app has a program's functions, by name.
 type app map[string]*function
@@ -121,8 +122,14 @@ func (a app) describe(f *function) object {
 	if len(f.fields) == 0 && f.in != reflect.TypeFor[None]() {
 		add(inputParameter, "POSITIONAL_OR_KEYWORD", "", f.in)
 	}
-	return object{"name": f.name, "kind": "FUNCTION_" + strings.ToUpper(f.kind), "edition": edition, "parameters": parameters, "settings": a.settings(f),
+	described := object{"name": f.name, "kind": "FUNCTION_" + strings.ToUpper(f.kind), "edition": edition, "parameters": parameters, "settings": a.settings(f),
 		"inputSchema": string(mustMarshal(object{"properties": properties, "x-returns": schema.Of(f.out)}))}
+	for _, o := range f.options {
+		if o.name == "node_concurrency" {
+			described["nodeConcurrency"] = o.value
+		}
+	}
+	return described
 }
 
 func (a app) settings(f *function) (settings []object) {

@@ -50,6 +50,10 @@ func IgnoreUnknownFields() Option {
 	return Option{"IgnoreUnknownFields", "ignore_unknown_fields", true, onHandler | onAll}
 }
 
+// Concurrency lets each node run up to n calls of the program concurrently in one process, where n is
+// from 1 to 50,000. Without it, a node runs one call for each CPU. It applies to [ForAll].
+func Concurrency(n int) Option { return Option{"Concurrency", "node_concurrency", n, onAll} }
+
 // Key sets an idempotency key. A repeated request with that key has no further effect, and returns the
 // first call. It applies to a [Client]'s calls, answers and asks, and to [Socket.EnqueueTx].
 func Key(key string) Option { return Option{"Key", "key", key, onClientCall | onAnswer} }

@@ -58,6 +58,14 @@ func RunAhead() Option {
 	return Option{"RunAhead", "run_ahead", true, onMethod}
 }
 
+// Alone sets alone: give each call a process and a CPU of its own, even if the project has the
+// setting concurrency. Use it for code that is not thread-safe, or that waits and then computes.
+//
+// It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod].
+func Alone() Option {
+	return Option{"Alone", "alone", true, onTask | onDurable | onMethod | onDurableMethod}
+}
+
 // Per sets per: group calls by the value of this argument, such as customer or order.customer. The
 // groups take turns, so that one customer's backlog does not block the others.
 //

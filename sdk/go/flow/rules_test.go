@@ -67,20 +67,34 @@ func TestInvalidHandlersFailTheDeployment(t *testing.T) {
 		t.Errorf("%v: %s", err, a.manifest())
 	}
 	for want, handlers := range map[string][]Handler{
-		"no handlers":              nil,
-		"has no handlers":          {ForAll()},
-		"flow.ForAll: the option":  {recursive, ForAll(ReadOnly())},
-		"a middleware is nil":      {recursive, ForAll(Around(nil))},
-		"two handlers":             {recursive, recursive},
-		"line.price is unexported": {methodOf[struct{ Lines map[string][]line }]("t.A.m")},
-		"must be a struct":         {methodOf[int]("t.A.m")},
-		"include its class":        {methodOf[valid]("m")},
-		"different state types":    {methodOf[valid]("t.A.m"), methodOf[struct{}]("t.A.n")},
-		"flow.Cron does not apply": {methodOf[valid]("t.A.m", Cron("@daily"))},
+		"no handlers":               nil,
+		"has no handlers":           {ForAll()},
+		"flow.ForAll: the option":   {recursive, ForAll(ReadOnly())},
+		"a middleware is nil":       {recursive, ForAll(Around(nil))},
+		"invalid value 0":           {recursive, ForAll(Concurrency(0))},
+		"invalid value 50001":       {recursive, ForAll(Concurrency(50_001))},
+		"flow.Concurrency does not": {methodOf[valid]("t.A.m", Concurrency(5))},
+		"two handlers":              {recursive, recursive},
+		"line.price is unexported":  {methodOf[struct{ Lines map[string][]line }]("t.A.m")},
+		"must be a struct":          {methodOf[int]("t.A.m")},
+		"include its class":         {methodOf[valid]("m")},
+		"different state types":     {methodOf[valid]("t.A.m"), methodOf[struct{}]("t.A.n")},
+		"flow.Cron does not apply":  {methodOf[valid]("t.A.m", Cron("@daily"))},
 	} {
 		if _, err := newApp(handlers); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+func TestManifestHasTheConcurrencyOnlyIfTheProgramSetsIt(t *testing.T) {
+	plain, _ := newApp([]Handler{methodOf[struct{}]("t.A.m")})
+	if got := string(plain.manifest()); strings.Contains(got, "oncurrency") {
+		t.Errorf("got %s", got)
+	}
+	shared, _ := newApp([]Handler{methodOf[struct{}]("t.A.m", Alone()), ForAll(Concurrency(100))})
+	if got := string(shared.manifest()); !strings.Contains(got, `"nodeConcurrency":100`) || !strings.Contains(got, `"settings":[{"name":"alone","value":"true"}]`) {
+		t.Errorf("got %s", got)
 	}
 }
 

@@ -28,6 +28,9 @@ func functionsOf(handlers []Handler) (functions []*function, err error) {
 		if err := o.check(onAll); err != nil {
 			return nil, fmt.Errorf("flow.ForAll: %w", err)
 		}
+		if n, _ := o.value.(int); o.name == "node_concurrency" && (n < 1 || n > maxConcurrency) {
+			return nil, fmt.Errorf("flow.Concurrency: invalid value %d: must be from 1 to %d", n, maxConcurrency)
+		}
 	}
 	for _, f := range functions {
 		f.options = slices.Concat(shared, f.options)

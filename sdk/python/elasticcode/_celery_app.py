@@ -34,7 +34,7 @@ _IGNORED = {  # settings that have no effect, and what replaces them
     "worker_send_task_events": "the web UI or a sink",
     "task_send_sent_event": "the web UI or a sink",
     "worker_max_tasks_per_child": "--max-calls",
-    "worker_concurrency": "--workers",
+    "worker_concurrency": "the key concurrency in [tool.elasticcode], or flow-node worker --concurrency",
 }
 
 

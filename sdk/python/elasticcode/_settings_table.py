@@ -20,6 +20,7 @@ if TYPE_CHECKING:
         rate_limit: str | None
         ratelimit: str | None
         rate: str | None
+        alone: bool | None
         per: str | None
         key_concurrency: int | None
         concurrency: int | None
@@ -43,6 +44,7 @@ if TYPE_CHECKING:
         rate_limit: str | None
         ratelimit: str | None
         rate: str | None
+        alone: bool | None
         per: str | None
         key_concurrency: int | None
         concurrency: int | None
@@ -70,6 +72,7 @@ if TYPE_CHECKING:
         ratelimit: str | None
         rate: str | None
         run_ahead: bool | None
+        alone: bool | None
         expire: float | str | timedelta | None
         description: str | None
 
@@ -86,6 +89,7 @@ TASK = {
     "rate_limit": "rate_limit",
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
+    "alone": "alone",
     "per": "per",
     "key_concurrency": "key_concurrency",
     "concurrency": "key_concurrency",
@@ -109,6 +113,7 @@ DURABLE = {
     "rate_limit": "rate_limit",
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
+    "alone": "alone",
     "per": "per",
     "key_concurrency": "key_concurrency",
     "concurrency": "key_concurrency",
@@ -136,6 +141,7 @@ ACTOR = {
     "ratelimit": "rate_limit",
     "rate": "rate_limit",
     "run_ahead": "run_ahead",
+    "alone": "alone",
     "expire": "expire",
     "description": "description",
 }
@@ -149,6 +155,7 @@ FORMS = {
     "time_limit": "DURATION",
     "rate_limit": "RATE",
     "run_ahead": "SWITCH",
+    "alone": "SWITCH",
     "per": "TEXT",
     "key_concurrency": "NUMBER",
     "key_rate": "RATE",

@@ -943,6 +943,9 @@ export interface Processor {
   previousCommit?: string;
   rolledBack?: boolean;
   external?: boolean;
+  nodeConcurrency?: number;
+  nodeCpus?: number;
+  callTarget?: number;
 }
 
 export interface Code {
@@ -1020,6 +1023,7 @@ export interface Socket {
   keepBytes?: string;
   runAhead?: boolean;
   callsPaused?: boolean;
+  alone?: boolean;
 }
 
 export interface Plug {
@@ -1149,6 +1153,7 @@ export interface Deployment {
   nextMessage?: string;
   unbuilt?: boolean;
   kept?: number;
+  concurrency?: number;
 }
 
 export interface User {
@@ -1499,6 +1504,7 @@ export interface Function {
   webhook?: Webhook;
   inputSchema?: string;
   edition?: number;
+  nodeConcurrency?: number;
 }
 
 export interface Parameter {
@@ -1515,6 +1521,7 @@ export interface Project {
   app?: string;
   edition?: number;
   name?: string;
+  concurrency?: number;
 }
 
 export interface ListSchedulesRequest {
@@ -2689,6 +2696,9 @@ export interface ProcessorDemand {
   silent?: boolean;
   target?: number;
   demand?: Record<string, number>;
+  shared?: string;
+  advice?: string;
+  slotsExhausted?: boolean;
 }
 
 export interface SchedulerDemand {

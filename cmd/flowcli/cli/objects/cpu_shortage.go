@@ -35,8 +35,11 @@ func NoteCPUShortage(ctx context.Context, c *cli.CLI, o *messages.Object) {
 	if p.GetShortfall() == 0 || c.CPUShortageNoted {
 		return
 	}
-	c.CPUShortageNoted = true
 	has := p.RequestedSlots() - p.Shortfall
+	if has > 0 && p.SharesProcesses() { // its calls need no slot each
+		return
+	}
+	c.CPUShortageNoted = true
 	if has == 0 && o.Message != "" && !strings.HasPrefix(o.Message, view.NoCPU) { // no node that is there may run it
 		c.Notef("processor %s: %s", o.Name, o.Message)
 		return

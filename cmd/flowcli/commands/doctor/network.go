@@ -177,7 +177,7 @@ func examineProcessors(say view.Wording, all []*messages.Object) (findings []Fin
 			findings = append(findings, Finding{what, Fail, cmp.Or(o.Message, o.Status), say("fix the code, then run: flowcli proc restart ", "mend the code and: flowcli proc restart ") + o.Name})
 		case o.Status != "running" && o.Message != "":
 			findings = append(findings, Finding{what, Warn, o.Status + ": " + o.Message, "flowcli explain processor " + o.Name})
-		case shortfall > 0 && !o.GetProcessor().GetAuto(): // with auto, any burst can request more than the nodes have
+		case shortfall > 0 && !o.GetProcessor().GetAuto() && !o.GetProcessor().SharesProcesses(): // with auto, any burst can request more than the nodes have
 			findings = append(findings, Finding{what, Warn, fmt.Sprintf(say("has %d of %d requested slots", "it gets %d of %d slots"), o.GetProcessor().RequestedSlots()-shortfall, o.GetProcessor().RequestedSlots()), "add a node, or lower --concurrency"})
 		default:
 			good++

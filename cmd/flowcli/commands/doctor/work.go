@@ -1,10 +1,12 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -35,6 +37,8 @@ func examineWork(ctx context.Context, net *client.Client) (w Work) {
 		w.Warnings = append(w.Warnings, Finding{"other sockets", Warn, fmt.Sprintf("warnings that are not listed: %d", n), ""})
 	}
 	w.Warnings = append(w.Warnings, examineStalled(ctx, net)...)
+	report, _ := net.Demand(ctx)
+	w.Warnings = append(w.Warnings, examineDemand(report)...)
 	for _, kind := range []messages.Kind{messages.Kind_KIND_SINK, messages.Kind_KIND_SOURCE} {
 		for o, err := range net.All(ctx, kind, "") {
 			if err != nil {
@@ -46,6 +50,28 @@ func examineWork(ctx context.Context, net *client.Client) (w Work) {
 		}
 	}
 	return w
+}
+
+// examineDemand reports the processors whose calls are held up by a limit that users can raise or avoid.
+func examineDemand(report *messages.DemandReport) (findings []Finding) {
+	for _, d := range report.GetProcessors() {
+		warn := func(problem, fix string) {
+			findings = append(findings, Finding{"processor " + d.Processor, Warn, problem, fix})
+		}
+		queued := view.Counted(d.Runnable, "call") + " queued"
+		switch {
+		case d.Limit == messages.LimitNodeConcurrency:
+			warn(queued+", because its nodes run as many calls as the setting concurrency allows", cmp.Or(d.Advice, "add a node"))
+		case d.Limit == messages.LimitConcurrency && d.Shared > 0:
+			warn(fmt.Sprintf("%s, because -w allows only %d on all nodes together", queued, d.Running), "flowcli update processor "+d.Processor+" -w auto")
+		case d.Advice != "":
+			warn(queued+", but the running calls mostly wait", d.Advice)
+		}
+		if d.SlotsExhausted {
+			warn("has reached the limit of 32,768 slots, so further nodes cannot run its calls", "use the setting concurrency instead of a small --call-cpus, or run fewer nodes")
+		}
+	}
+	return findings
 }
 
 func fixOf(w *messages.SocketWarning) string {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/elasticcode/flow/messages"
@@ -20,6 +21,20 @@ func TestFailingSinksAndSourcesAreProblemsUnlessAUserPausedThem(t *testing.T) {
 	} {
 		if got := transferProblem(o); got != want {
 			t.Errorf("%v: got %q, want %q", o, got, want)
+		}
+	}
+}
+
+func TestDemandNamesTheLimitThatIsReached(t *testing.T) {
+	for want, d := range map[string]*messages.ProcessorDemand{
+		"mostly wait: set it":                     {Runnable: 9, Limit: messages.LimitNodes, Advice: "set it"},
+		"concurrency allows: raise it":            {Runnable: 9, Limit: messages.LimitNodeConcurrency, Advice: "raise it"},
+		"only 4 on all nodes together: flowcli":   {Runnable: 9, Running: 4, Shared: 4, Limit: messages.LimitConcurrency},
+		"limit of 32,768 slots, so further nodes": {SlotsExhausted: true},
+	} {
+		found := examineDemand(&messages.DemandReport{Processors: []*messages.ProcessorDemand{d, {Runnable: 9, Running: 4, Limit: messages.LimitConcurrency}}})
+		if len(found) != 1 || !strings.Contains(found[0].Details+": "+found[0].Fix, want) {
+			t.Errorf("got %v, want one finding with %q", found, want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
@@ -105,6 +106,9 @@ func (s *diagnosis) diagnoseRunning() {
 	switch {
 	case s.now.Waiting > 0 && s.why != nil:
 		s.diagnoseWaiting()
+		if advice := s.demand.GetAdvice(); advice != "" && view.IsTurn(s.why.Cause) {
+			s.reason, s.fixes = s.reason+", but the running calls mostly wait", slices.Insert(s.fixes, 0, advice)
+		}
 		s.reason = s.say("calls are queued: ", "calls wait: ") + s.reason
 	case s.now.Waiting > 0:
 		s.reason = s.say("calls are queued for an unknown reason", "calls wait, and what for is not known")
@@ -137,7 +141,14 @@ func (s *diagnosis) diagnoseWaiting() {
 	case view.IsTurn(why.Cause) && s.now.LacksMemory:
 		s.reason = s.say("other workers are using the memory that --memory requests", "other workers have the memory that its --memory asks for")
 		suggest("flowcli update processor "+name+" --memory SIZE", anotherNode)
-	case view.IsTurn(why.Cause) && s.now.Running >= int(p.Concurrency):
+	case view.IsTurn(why.Cause) && s.demand.GetLimit() == messages.LimitNodeConcurrency:
+		s.reason = fmt.Sprintf("the setting concurrency limits each node to %d calls", p.NodeConcurrency)
+		suggest(anotherNode)
+	case view.IsTurn(why.Cause) && s.demand.GetLimit() == messages.LimitConcurrency && p.SharesProcesses():
+		s.reason = fmt.Sprintf("-w %s limits the processor to %s, although the setting concurrency allows %d on each node",
+			p.ConcurrencyText(), view.Counted(int64(p.Concurrency), "call"), p.NodeConcurrency)
+		suggest("flowcli update processor " + name + " -w auto")
+	case view.IsTurn(why.Cause) && s.now.Running >= int(p.Concurrency) && p.LimitsCalls():
 		s.reason = fmt.Sprintf(s.say("concurrency (-w) is limited to %d", "-w lets no more than %d run at the same time"), p.Concurrency)
 		if suggest(more); s.usage.free < objects.MaxCPUs(p)/int(max(p.RequestedSlots(), 1)) {
 			s.reason += s.say(", and no CPU is free to raise it", ", and no CPU is free for more")

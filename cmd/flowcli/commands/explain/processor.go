@@ -65,10 +65,11 @@ type diagnosis struct {
 	versions  []*messages.VersionStatus
 	at        *objects.Activity
 	now       *objects.ProcessorActivity
-	why       *messages.Explanation // why the oldest call is waiting; nil if no call is
-	usage     cpuUsage              // set only if calls are waiting
-	target    string                // processor of the full socket, if one is blocking calls
-	unforked  []string              // why nodes do not fork its workers
+	why       *messages.Explanation     // why the oldest call is waiting; nil if no call is
+	usage     cpuUsage                  // set only if calls are waiting
+	demand    *messages.ProcessorDemand // set only if calls are waiting; nil if unknown
+	target    string                    // processor of the full socket, if one is blocking calls
+	unforked  []string                  // why nodes do not fork its workers
 
 	reason string   // reason for the status or the backlog
 	fixes  []string // alternative fixes
@@ -123,6 +124,12 @@ func fetchDetails(ctx context.Context, c *cli.CLI, net *client.Client, s *diagno
 	}
 	if slots, err := net.Slots(ctx, &messages.ListSlotsRequest{}); err == nil {
 		s.usage = s.usageOn(slots.Nodes)
+	}
+	report, _ := net.Demand(ctx)
+	for _, d := range report.GetProcessors() {
+		if d.Processor == s.processor.Name {
+			s.demand = d
+		}
 	}
 }
 

@@ -79,6 +79,8 @@ func limitText(d *messages.ProcessorDemand) string {
 		return "partition not responding"
 	case d.Limit == messages.LimitConcurrency:
 		return "-w"
+	case d.Limit == messages.LimitNodeConcurrency:
+		return "concurrency"
 	}
 	return strings.TrimSpace(d.Limit + " " + d.Quota)
 }

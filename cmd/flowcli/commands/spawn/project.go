@@ -133,6 +133,7 @@ func (s *spawning) sameTarget(has *messages.Processor) bool {
 // inspect reads the code to deploy, checks that its table takes effect, and reports a change of edition.
 func (s *spawning) inspect(ctx context.Context) (*messages.InspectResponse, error) {
 	found, err := s.net.Inspect(ctx, s.processor.GetProcessor())
+	s.noteConcurrency(ctx, cmp.Or(found.GetProject(), s.table))
 	if errors.Is(err, messages.Invalid) && s.table.GetName() != "" { // an earlier release reports an unknown key
 		if network, failed := s.net.Network(ctx); failed == nil && network.FeatureLevel < project.Level(s.table) {
 			return nil, project.NeedsUpgrade(s.table, network.FeatureLevel)
@@ -167,6 +168,24 @@ func (s *spawning) checkIgnoredTable(ctx context.Context) error {
 	}
 	return refusal.WithHint("Python code uses the nearest table in a %s, and Node.js code the nearest in a %s; if the code is not in the folder %s, choose its file with --module-path",
 		project.Pyproject, project.PackageJSON, path.Dir(s.table.File))
+}
+
+// noteConcurrency prints a warning if the table's concurrency cannot take effect. The table may be nil.
+func (s *spawning) noteConcurrency(ctx context.Context, table *messages.Project) {
+	if table.GetConcurrency() == 0 {
+		return
+	}
+	if network, err := s.net.Network(ctx); err == nil && network.FeatureLevel < messages.LevelConcurrency {
+		s.c.Notef("warning: concurrency in %s is ignored, because the network is at feature level %d and the key needs level %d; "+
+			"nodes of earlier releases refuse it, and flowcli upgrade check lists them", project.Name(table.File), network.FeatureLevel, messages.LevelConcurrency)
+		return
+	}
+	there, _ := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name) // a new processor gets -w auto
+	has, wants := there.GetObject().GetProcessor(), s.processor.GetProcessor()
+	if has != nil && has.NodeConcurrency == 0 && !has.Auto && !wants.Auto && max(has.Concurrency, wants.Concurrency) < table.Concurrency {
+		s.c.Notef("warning: -w %d still limits the calls of processor %s; for the concurrency of %d to take effect, run: flowcli update processor %[2]s -w auto",
+			cmp.Or(wants.Concurrency, has.Concurrency), s.processor.Name, table.Concurrency)
+	}
 }
 
 // noteEdition prints a note if the processor runs code of another edition.

@@ -34,6 +34,10 @@ func Wanted(b *messages.Backlog) int64 {
 // Controller remembers the recent demand of each processor. The zero value is ready to use.
 type Controller struct {
 	peaks map[string]peaks // by processor ID
+
+	toSample []messages.NodeID
+	samples  map[messages.NodeID]nodeSample
+	usage    map[string]*usage // by processor ID
 }
 
 // peaks has the samples that can still become the maximum of the last Hold, highest first.
@@ -55,6 +59,11 @@ type state struct {
 	backlog *messages.Backlog // nil if the partition does not have the processor yet
 	silent  bool              // the partition did not respond
 	wanted  int32
+	runs    bool // the processor may start calls
+
+	underCPUQuota bool
+	usage         *usage // nil if it was not measured
+	nodes         int    // on which its slots are placed
 }
 
 // Step returns the current demand, and the targets to propose, or nil if none changes. backlogs has
@@ -70,11 +79,12 @@ func (c *Controller) Step(s *Snapshot, backlogs map[messages.GroupID][]*messages
 	remembered := make(map[string]peaks, len(states))
 	for i, o := range s.ledger.Processors {
 		_, responded := backlogs[partitionOf(o)]
-		states[i] = state{Object: o, backlog: byID[o.Id], silent: !responded}
+		states[i] = state{Object: o, backlog: byID[o.Id], silent: !responded,
+			underCPUQuota: s.ledger.LimitsCPUs(i), usage: c.usage[o.Id], nodes: len(s.placed[o.Id])}
 		remembered[o.Id] = states[i].measure(c.peaks[o.Id], s.paused, now)
 		wanted[i] = states[i].wanted
 	}
-	c.peaks = remembered
+	c.peaks, c.toSample = remembered, s.chooseNodes(states)
 	shares := s.ledger.Share(wanted)
 	return s.report(states, shares), s.targets(states, shares)
 }
@@ -88,13 +98,13 @@ func (p *state) measure(recent peaks, paused bool, now time.Duration) peaks {
 			recent[0].slots = spec.Target
 		}
 	}
-	need, least := p.backlog.GetRunning(), int32(0)
+	need, least := p.need(true), int32(0)
 	switch {
 	case paused || !p.Enabled || p.RequestedStatus != model.Running || spec.GivenUp:
 	case !spec.Proven: // broken code must not start a fleet of machines
 		least = 1
 	default:
-		if need, least = Wanted(p.backlog), spec.MinSlots; spec.Serving != nil {
+		if need, least, p.runs = p.need(false), spec.MinSlots, true; spec.Serving != nil {
 			least = max(least, 1) // the new code needs a node on which to start
 		}
 	}
@@ -117,7 +127,7 @@ func (s *Snapshot) targets(states []state, shares []int32) *messages.SetTargets 
 		if plant.On(plant.QuotaRaisedEarly) {
 			occupied[i] = min(occupied[i], shares[i])
 		} else {
-			occupied[i] = max(occupied[i], int32(p.backlog.GetRunning()))
+			occupied[i] = max(occupied[i], p.occupied())
 		}
 		if !p.GetProcessor().Auto {
 			goals[i] = 0
@@ -131,8 +141,11 @@ func (s *Snapshot) targets(states []state, shares []int32) *messages.SetTargets 
 			continue
 		}
 		slots := max(min(shares[i], allowed[i]), model.MinTarget(spec))
-		if slots < spec.Target || slots > spec.Target && !blocked[i] {
-			changed = append(changed, &messages.SlotTarget{Processor: p.Id, Slots: slots})
+		if blocked[i] {
+			slots = min(slots, spec.Target)
+		}
+		if calls := p.callTarget(slots); slots != spec.Target || calls != spec.CallTarget {
+			changed = append(changed, &messages.SlotTarget{Processor: p.Id, Slots: slots, Calls: calls})
 		}
 	}
 	if changed == nil {

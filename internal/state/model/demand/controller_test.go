@@ -29,6 +29,9 @@ type network struct {
 	backlogs map[string]*messages.Backlog // by processor name
 	limits   map[string]int64             // as delivered to the partitions, by processor name
 	silent   map[messages.GroupID]bool
+
+	concurrency int32 // that the node reports
+	callLimit   int32 // as last delivered
 }
 
 func newNetwork(t *testing.T) *network {
@@ -72,7 +75,7 @@ func (n *network) add(name string, p *messages.Processor) *messages.Backlog {
 func (n *network) start() {
 	report := &messages.Report{Node: "a", Boot: 1}
 	for _, b := range n.backlogs {
-		report.Deployments = append(report.Deployments, &messages.DeploymentReport{Processor: b.Processor, Commit: "c1", Status: model.Running, Running: 1, Epoch: n.index})
+		report.Deployments = append(report.Deployments, &messages.DeploymentReport{Processor: b.Processor, Commit: "c1", Status: model.Running, Running: 1, Epoch: n.index, Concurrency: n.concurrency})
 	}
 	n.apply(report)
 	n.deliver(1)
@@ -83,7 +86,7 @@ func (n *network) deliver(group messages.GroupID) {
 	for m := range outbox.Pending(n.state) {
 		decoded, _ := m.Command.Decode()
 		if c, ok := decoded.(*messages.ConfigureProcessor); ok && m.To == group {
-			n.limits[c.Name] = int64(c.Concurrency)
+			n.limits[c.Name], n.callLimit = int64(c.Concurrency), c.CallLimit
 		}
 	}
 	n.apply(&messages.Delivered{To: uint32(group), Seq: outbox.Last(n.state, group)})

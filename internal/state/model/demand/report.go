@@ -22,7 +22,7 @@ func (s *Snapshot) report(states []state, shares []int32) *messages.DemandReport
 	}
 	occupied := s.ledger.Requested()
 	for i, p := range states {
-		occupied[i] = max(occupied[i], int32(p.backlog.GetRunning()))
+		occupied[i] = max(occupied[i], p.occupied())
 	}
 	fullNow, fullLater := s.ledger.Full(occupied), s.ledger.Full(shares)
 	for i, p := range states {
@@ -31,7 +31,11 @@ func (s *Snapshot) report(states []state, shares []int32) *messages.DemandReport
 		}
 		spec := p.GetProcessor()
 		d := &messages.ProcessorDemand{Processor: p.Name, Scheduler: cmp.Or(spec.Scheduler, model.DefaultScheduler),
-			Runnable: p.backlog.GetRunnable(), Running: p.backlog.GetRunning(), Wanted: p.wanted, Placed: model.PlacedSlots(p.Object), Target: spec.Target, Silent: p.silent}
+			Runnable: p.backlog.GetRunnable(), Running: p.backlog.GetRunning(), Wanted: p.wanted, Placed: model.PlacedSlots(p.Object), Target: spec.Target, Silent: p.silent,
+			SlotsExhausted: p.backlog.GetSlotsExhausted()}
+		if spec.SharesProcesses() {
+			d.Shared = p.backlog.GetShared()
+		}
 		quota := ""
 		switch {
 		case !spec.Auto:
@@ -43,8 +47,9 @@ func (s *Snapshot) report(states []state, shares []int32) *messages.DemandReport
 		if d.Limit = s.limitOf(p, quota != ""); d.Limit == messages.LimitQuota {
 			d.Quota = quota
 		}
+		d.Advice = p.advice(d.Limit)
 		r.Processors = append(r.Processors, d)
-		slots := max(min(p.wanted, shares[i]), int32(d.Running))
+		slots := p.machineSlots(shares[i])
 		own := &messages.SchedulerDemand{Demand: map[string]float64{}, Capacity: map[string]float64{}}
 		addSlots(own, spec, slots)
 		d.Demand = own.Demand
@@ -71,6 +76,8 @@ func (s *Snapshot) limitOf(p state, byQuota bool) string {
 		return model.Paused
 	case p.Status == model.Paused || p.Status == model.Stopped || p.Status == model.Failed:
 		return p.Status
+	case spec.SharesProcesses() && p.backlog.GetRunning() > 0:
+		return p.sharedLimit(byQuota)
 	case spec.Shortfall > 0 && p.wanted > model.PlacedSlots(p.Object):
 		return messages.LimitNodes
 	case p.Status == model.Starting && p.wanted > 0:
@@ -79,10 +86,32 @@ func (s *Snapshot) limitOf(p state, byQuota bool) string {
 		return ""
 	case byQuota:
 		return messages.LimitQuota
-	case p.backlog.GetRunning() >= int64(spec.Concurrency):
+	case p.reachesConcurrency():
 		return messages.LimitConcurrency
 	}
 	return ""
+}
+
+// sharedLimit is limitOf for a processor whose calls are running in shared processes.
+func (p *state) sharedLimit(byQuota bool) string {
+	switch {
+	case p.backlog.GetRunnable() == 0:
+		return ""
+	case p.reachesConcurrency():
+		return messages.LimitConcurrency
+	case byQuota:
+		return messages.LimitQuota
+	case p.fillsNodes():
+		return messages.LimitNodeConcurrency
+	case p.GetProcessor().Shortfall > 0:
+		return messages.LimitNodes
+	}
+	return ""
+}
+
+// reachesConcurrency reports whether a processor runs as many calls as its -w allows.
+func (p *state) reachesConcurrency() bool {
+	return p.GetProcessor().LimitsCalls() && p.backlog.GetRunning() >= int64(p.GetProcessor().Concurrency)
 }
 
 // addSlots adds the resources of a processor's slots to a scheduler's demand.

@@ -1,6 +1,7 @@
 package demand
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -20,6 +21,10 @@ type Snapshot struct {
 	schedulers []string                      // names, sorted
 	capacity   map[string]map[string]float64 // by scheduler name and resource
 
+	knowsConcurrency bool                         // the network is at LevelConcurrency
+	placed           map[string][]messages.NodeID // the nodes with a processor's slots, by processor ID
+	pools            map[string][]messages.NodeID // the nodes that are up, by scheduler name or external processor ID
+
 	// undelivered has the partitions that may not have received their processors' latest limits.
 	undelivered map[messages.GroupID]bool
 }
@@ -34,14 +39,25 @@ func Read(view kv.View) *Snapshot {
 			s.undelivered[group] = !outbox.Acknowledged(view, group, outbox.Last(view, group))
 		}
 	}
+	s.knowsConcurrency = model.FeatureLevel(view) >= messages.LevelConcurrency
+	s.placed, s.pools = map[string][]messages.NodeID{}, map[string][]messages.NodeID{}
+	for _, o := range list(view, messages.Kind_KIND_DEPLOYMENT) {
+		d := o.GetDeployment()
+		s.placed[d.Processor] = append(s.placed[d.Processor], messages.NodeID(d.Node))
+	}
+	names := map[string]string{} // of schedulers, by ID
 	byID := map[string]map[string]float64{}
 	for _, o := range list(view, messages.Kind_KIND_SCHEDULER) {
 		s.schedulers = append(s.schedulers, o.Name)
 		byID[o.Id] = map[string]float64{messages.DemandCPU: 0, messages.DemandMemory: 0}
-		s.capacity[o.Name] = byID[o.Id]
+		s.capacity[o.Name], names[o.Id] = byID[o.Id], o.Name
 	}
 	for _, o := range list(view, messages.Kind_KIND_NODE) {
 		n := o.GetNode()
+		if o.Status == model.Up && n.Role != messages.RoleServer {
+			pool := cmp.Or(n.GetExternal().GetProcessor(), names[n.Scheduler])
+			s.pools[pool] = append(s.pools[pool], messages.NodeID(o.Id))
+		}
 		if sum := byID[n.Scheduler]; sum != nil && o.Status == model.Up && o.Enabled && n.Role != messages.RoleServer && n.External == nil {
 			sum[messages.DemandCPU] += float64(n.Cpus)
 			sum[messages.DemandMemory] += float64(n.Memsize)
@@ -51,6 +67,19 @@ func Read(view kv.View) *Snapshot {
 		}
 	}
 	return s
+}
+
+// nodesOf returns the nodes that can run a processor's calls, starting with those that have its slots.
+func (s *Snapshot) nodesOf(o *messages.Object) []messages.NodeID {
+	p, placed := o.GetProcessor(), s.placed[o.Id]
+	pool := cmp.Or(p.Scheduler, model.DefaultScheduler)
+	if p.RunsExternally() {
+		pool = o.Id
+	}
+	if !p.SharesProcesses() || p.Hostname != "" || len(placed) >= maxSampledNodes {
+		return placed
+	}
+	return slices.Concat(placed, slices.DeleteFunc(slices.Clone(s.pools[pool]), func(node messages.NodeID) bool { return slices.Contains(placed, node) }))
 }
 
 func partitionOf(o *messages.Object) messages.GroupID {
