@@ -11,8 +11,6 @@ import (
 const (
 	// checkInterval is how often a dispatcher checks the calls that have not started.
 	checkInterval = 10 * time.Millisecond
-	// recallAfter is how long a call may wait in a process before the process counts as computing.
-	recallAfter = 20 * time.Millisecond
 	// growAfter is how long all processes must have had a backlog before more are started.
 	growAfter = 50 * time.Millisecond
 	// releaseAfter is how long a call waits while all processes are computing.
@@ -20,11 +18,6 @@ const (
 	// extraIdleTimeout is how long an idle process is kept if the pool has another.
 	extraIdleTimeout = time.Minute
 
-	// A process's window limits the calls that it has received and not started. It adapts to about as
-	// many as the process starts in half of recallAfter.
-	minWindow, firstWindow, maxWindow = 2, 32, 256
-	// slowWindow is the window below which a process spends over a millisecond on each call.
-	slowWindow = 8
 	// crowded is the number of calls in each process at which another is started, if that is allowed.
 	crowded = 2500
 )
@@ -108,7 +101,9 @@ func (d *dispatcher) assign() {
 	isCrowded, unstarted := len(d.usable) > 0, d.waiting.length
 	for _, p := range d.usable {
 		isCrowded = isCrowded && len(p.runs) >= crowded
-		unstarted += p.homed.length + p.pending.length
+		if unstarted += p.homed.length + p.pending.length; p.pending.length == 0 {
+			p.pace.caughtUp(!p.stalled)
+		}
 	}
 	switch most := int(d.env.Sharing.MaxCalls); {
 	case len(d.usable) == 0 && d.waiting.length > 0 && most > 0:
@@ -174,8 +169,8 @@ func (d *dispatcher) check() {
 	now := time.Now()
 	d.survey()
 	for _, p := range d.usable {
-		if l := p.pending.first; l != nil && now.Sub(l.sentAt) >= recallAfter && p.recallPending() > 0 {
-			p.window = max(p.window/4, minWindow)
+		if p.pace.check(p.pending.length, p.cpuTime(now), now) {
+			p.recallPending()
 		}
 		if p.isComputing() {
 			d.evict(p.homed.lastBefore(now.Add(-d.moveAfter)))
@@ -203,18 +198,22 @@ func (d *dispatcher) check() {
 	}
 }
 
-func (p *loop) hasWindow() bool { return p.takes() && !p.stalled && p.pending.length < p.window }
+func (p *loop) hasWindow() bool { return p.takes() && !p.stalled && p.pending.length < p.pace.window }
 
 // isComputing reports whether the process starts no calls, or starts them slowly.
 func (p *loop) isComputing() bool {
-	return p.stalled || p.window < slowWindow && p.pending.length >= p.window
+	return p.stalled || p.pace.isSlow() && p.pending.length > 0
 }
 
-// started widens the window if a call has started promptly.
-func (p *loop) started(l *Lane, now time.Time) {
-	if now.Sub(l.sentAt) < recallAfter/2 || p.pending.length == 0 && p.window < slowWindow {
-		p.window = min(p.window+1, maxWindow)
+// cpuTime returns a clock that advances while the process computes. If its CPU time is not
+// available, that is the wall clock.
+func (p *loop) cpuTime(now time.Time) time.Duration {
+	if p.apart == nil && !p.contained { // otherwise the ID may be that of a wrapper
+		if cpu, ok := cpuTimeOf(p.pid); ok {
+			return cpu
+		}
 	}
+	return time.Duration(now.UnixNano())
 }
 
 // isWorn reports whether the process has received as many calls as it may.

@@ -39,9 +39,9 @@ type Lane struct {
 	untold   []Event
 	emitting bool
 
-	in               *laneQueue
-	previous, next   *Lane
-	queuedAt, sentAt time.Time // of the first call; set only with a dispatcher
+	in             *laneQueue
+	previous, next *Lane
+	queuedAt       time.Time // of the first call; set only with a dispatcher
 }
 
 // emit delivers events in order on another goroutine, because the receiver may call back into the

@@ -63,7 +63,7 @@ type loop struct {
 	sample    cpuSample
 
 	// Only a dispatcher uses the remaining fields.
-	window    int
+	pace      pace
 	stalled   bool        // it has not reached its recalled calls yet
 	homed     laneQueue   // the lanes that wait for this process
 	group     *crashGroup // if set, it takes only that group's calls
@@ -187,7 +187,7 @@ func (p *loop) takes() bool {
 
 // start starts a process in the background, so that the holder of mu does not wait.
 func (o *loops) start() *loop {
-	p := &loop{of: o, runs: map[running]*Lane{}, window: firstWindow}
+	p := &loop{of: o, runs: map[running]*Lane{}, pace: pace{window: maxWindow}}
 	o.all = append(o.all, p)
 	o.alive++
 	env := o.env
@@ -224,9 +224,6 @@ func (p *loop) run(l *Lane) {
 	p.outbox = append(p.outbox, *w)
 	p.calls++
 	p.stale = p.stale || o.sole && p.isWorn()
-	if o.pooled != nil {
-		l.sentAt = time.Now()
-	}
 	switch {
 	case o.pooled == nil || len(p.runs) == 1:
 		p.flush()
@@ -289,9 +286,8 @@ func (p *loop) handleEvents(some []Event) {
 			}
 		case Begun:
 			l := p.runs[running{e.Call, e.Attempt}]
-			if l.dequeue(); o.pooled != nil {
-				p.started(l, time.Now())
-			}
+			l.dequeue()
+			p.pace.starts++
 			l.begins(e)
 		case *Done:
 			p.completed(e)

@@ -126,3 +126,6 @@ func endDescendants(pid int, none <-chan struct{}) {
 	case <-time.After(maxEnding / 2):
 	}
 }
+
+// cpuTimeOf reports that a process's CPU time is not available cheaply.
+func cpuTimeOf(int) (cpu time.Duration, ok bool) { return 0, false }
