@@ -209,7 +209,7 @@ func (p *loop) isComputing() bool {
 // available, that is the wall clock.
 func (p *loop) cpuTime(now time.Time) time.Duration {
 	if p.apart == nil && !p.contained { // otherwise the ID may be that of a wrapper
-		if cpu, ok := cpuTimeOf(p.pid); ok {
+		if cpu, ok := cpuTimeOf(p.PID()); ok {
 			return cpu
 		}
 	}

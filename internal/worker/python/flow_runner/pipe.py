@@ -14,6 +14,7 @@ HELLO, CANCEL, APPENDED = 2, 3, 5
 READY, BEGUN, RESULT, DONE, LEFT, LEND, WANT = 1, 2, 3, 4, 5, 6, 7
 ALONE, SAID, WAITS, GOES = 8, 9, 10, 11  # for concurrent calls
 CHANGES, APPEND, PROGRESS, BLOB, ARTIFACTS = 13, 14, 15, 16, 17
+CALLS = (1, 4)  # the types of call frames
 OVERDUE, ALIVE, OUTPUT = 6, 18, 19  # for pooled workers; the first is from the node
 READ_MAP = MAP_PAGE = 20
 OK, EXCEPTION, INTERRUPTED, BAD_RESULT, TREE = 1, 2, 5, 6, 100

@@ -21,7 +21,7 @@ import flow_runner
 
 from .admission import INTERVAL, Admission
 from .attempts import Attempt, is_success
-from .concurrency import CURRENT, OUTPUT_INTERVAL, Call, ConcurrentRunner
+from .concurrency import CURRENT, OUTPUT_INTERVAL, Call, ConcurrentRunner, Target
 from .functions import is_coroutine
 from .instances import forget
 from .pipe import ALIVE, ANSWERS, BEGUN, BEGUN_FRAME, LEFT, NOTHING, OK, OUTPUT, OUTPUT_FRAME, SEND_LOCK, TREE, send, write_all
@@ -39,28 +39,42 @@ if TYPE_CHECKING:
 QUICK = 200_000  # nanoseconds below which a call cannot have waited
 PROMPT_WRITES = 100  # in each OUTPUT_INTERVAL
 MAX_OUTPUT = 1 << 20  # bytes in one output frame
+MAX_TARGETS = 1024  # that are cached
 SEQ_SIZE = BEGUN_FRAME.size - 4
+
+
+class PooledTarget(Target):
+    """A target and its function, which is looked up once."""
+
+    def __init__(self, data: bytes, module: Any):
+        super().__init__(data)
+        self.has_context = self.function.startswith("@")
+        self.found: Function | None = None
+        self.error: Exception | None = None  # why the function was not found
+        try:
+            self.found = None if self.has_context else module.find(self.function)
+        except AttributeError as error:
+            self.error = error
+        self.threaded = self.found is not None and not inspect.iscoroutinefunction(self.found.function)
 
 
 class PooledCall(Call):
     """A call from its arrival on."""
 
-    found: Function | None = None
-    error: Exception | None = None  # why the function was not found
-    in_context: Attempt | None = None
-    arguments = b""
-    threaded = False  # it runs in a thread from its start to its end
-    counted = False  # it is threaded or a step, so it needs admission
+    in_context: Attempt | None
+    arguments: bytes
+    threaded: bool  # it runs in a thread from its start to its end
+    counted: bool  # it is threaded or a step, so it needs admission
+    error: Exception | None = None  # why it cannot run
     thread = 0  # the thread that is running its code, and may be interrupted
     refused = False  # it is overdue
     inner: asyncio.Task | None = None  # the coroutine that its thread waits for
     jobs: set[Future] | None = None  # what it has passed to other threads, or from its thread to the event loop
     writes = 0  # output frames since the last timer
-    others: dict[int, Call]  # the running calls
 
     def tell_soon(self) -> None:
         """Sends the first output of a call that is alone immediately, because a crash would lose it."""
-        if len(self.others) == 1 and self.writes < PROMPT_WRITES and SEND_LOCK.acquire(False):  # a finalizer may print under the lock
+        if len(self.server.running) == 1 and self.writes < PROMPT_WRITES and SEND_LOCK.acquire(False):  # a finalizer may print under the lock
             try:
                 self.writes += 1
                 self.write_output()
@@ -132,7 +146,7 @@ class PooledRunner(ConcurrentRunner):
         self.busy = 0  # the running calls that are counted
         self.newest: PooledCall | None = None  # the counted call that started last
         self.scheduled = self.ticking = False  # admit() will run in the loop's next iteration; after an interval
-        self.synchronous: dict[Function, bool] = {}
+        self.targets: dict[bytes, PooledTarget] = {}
         self.strays: deque[bytes] = deque()  # output without a running call
         self.streams = self.state.stdout.buffer, self.state.stderr.buffer
         self.state.wait_in_thread = self.wait_in_thread
@@ -180,24 +194,28 @@ class PooledRunner(ConcurrentRunner):
     def begin(self, request: tuple, data: bytes, at: int, end: int) -> None:
         """Queues a call."""
         arguments = at + request[4]
-        call = PooledCall(self.loop, request, data[at:arguments], self.runner.hello["max_log"])
-        call.others = self.running
-        try:
-            if call.function[:1] == "@":
-                attempt = call.in_context = Attempt(self.runner, call.function[1:], call.seq, call.id, call.attempt, data[arguments:end])
+        target = self.targets.get(data[at:arguments]) or self.new_target(data[at:arguments])
+        call = PooledCall(self, request, target)
+        call.in_context, call.arguments = None, data[arguments:end]
+        call.threaded = call.counted = target.threaded
+        if target.has_context:
+            try:
+                attempt = call.in_context = Attempt(self.runner, target.function[1:], call.seq, call.id, target.attempt, call.arguments)
                 call.threaded = not attempt.is_async()
                 call.counted = call.threaded or "step" in attempt.context
-            else:
-                function = call.found = self.runner.module.find(call.function)
-                if function not in self.synchronous:
-                    self.synchronous[function] = not inspect.iscoroutinefunction(function.function)
-                call.arguments = data[arguments:end]
-                call.threaded = call.counted = self.synchronous[function]
-        except (AttributeError, ValueError, RecursionError) as failure:
-            call.error = failure
+            except (ValueError, RecursionError) as error:
+                call.error = error
         self.pending.append(call)
         if not self.scheduled:
             self.admit_soon()
+
+    def new_target(self, data: bytes) -> PooledTarget:
+        if len(self.targets) >= MAX_TARGETS:  # each traced call has its own
+            self.targets.clear()
+        target = PooledTarget(data, self.runner.module)
+        if target.error is None:  # an exception grows each time that it is raised
+            self.targets[data] = target
+        return target
 
     def admit_soon(self) -> None:
         if self.pending and not self.scheduled:
@@ -275,7 +293,7 @@ class PooledRunner(ConcurrentRunner):
     # Calls in the event loop
 
     def start_task(self, call: PooledCall) -> None:
-        answer = self.answer_in_context(call, call.in_context) if call.in_context else self.answer(call, call.found, call.error, call.arguments)
+        answer = self.answer_in_context(call, call.in_context) if call.in_context else self.answer(call, call.target.found, call.error or call.target.error, call.arguments)
         call.task = self.context(call).run(self.loop.create_task, answer)
 
     async def run_step(self, call: Any, step: Any) -> Any:
@@ -293,8 +311,10 @@ class PooledRunner(ConcurrentRunner):
                 pass  # the cancellation has only now reached the task
 
     async def respond(self, call: Any, *response: Any) -> None:
-        if call.interrupted and call.jobs and not self.runner.forked:
+        if call.interrupted and not self.runner.forked:
+            self.forget_instance(call)
             await self.join_jobs(call)
+        call.in_context, call.arguments = None, b""
         await super().respond(call, *response)
         if call.counted:
             with SEND_LOCK:
@@ -308,9 +328,9 @@ class PooledRunner(ConcurrentRunner):
         call: PooledCall | None = first.pop()
         while call is not None:
             started = time_ns()
-            answer = self.context(call).run(self.run_in_thread, call)
+            outcome, result, others, changes = self.context(call).run(self.run_in_thread, call)
             ended = time_ns()
-            frames, done = self.response(call, started, ended, *answer), call
+            frames, done = self.response(call, started, ended, outcome, result, others, changes), call
             with SEND_LOCK:
                 call = None
                 if self.may_continue(done, ended - started):
@@ -322,10 +342,10 @@ class PooledRunner(ConcurrentRunner):
                         self.admission.started += 1
                 if call is None:
                     self.busy -= 1
-                done.log.seq = None
+                done.close_log()
                 del self.running[done.seq]
                 write_all(ANSWERS, frames)
-            took, done, answer, frames = ended - started, None, None, b""
+            took, result, changes, frames = ended - started, b"", b"", b""
         if self.pending or not self.running and (self.runner.ending or self.state.is_changed(took)):
             self.loop.call_soon_threadsafe(self.after_thread, took)
 
@@ -347,7 +367,7 @@ class PooledRunner(ConcurrentRunner):
         try:
             answer = call.interruptible(self.call_in_context if attempt else self.call_plain, call)
         except BaseException as error:
-            answer = attempt.failed(error) if attempt else (*runner.failed(call.found, error), b"")
+            answer = attempt.failed(error) if attempt else (*runner.failed(call.target.found, error), b"")
         if runner.forked:
             os._exit(0)
         if runner.outputs or runner.submits():
@@ -355,19 +375,20 @@ class PooledRunner(ConcurrentRunner):
                 call.interruptible(self.flush_in_thread, call, answer[0] in (OK, TREE))
             except BaseException as error:
                 if answer[0] in (OK, TREE):  # the function's own error comes first
-                    answer = *runner.failed(attempt.function if attempt else call.found, error), b""
-        call.over = True
+                    answer = *runner.failed(attempt.function if attempt else call.target.found, error), b""
+        with SEND_LOCK:  # a cancellation has either happened, or is ignored
+            call.over = True
         if call.interrupted:
-            with SEND_LOCK:  # cancel() has finished
-                pass
+            self.forget_instance(call)
             while jobs := list(call.jobs or ()):
                 for job in jobs:
                     if not job.cancel():
                         job.exception()
+        call.in_context, call.arguments = None, b""  # they may be large, and the call is still the newest
         return answer
 
     def call_plain(self, call: Any) -> Answer:
-        runner, function, outcome = self.runner, call.found, OK
+        runner, function, outcome = self.runner, call.target.found, OK
         positional, named = runner.decode(call.arguments, function)
         routed = function.route(named) if function.routes else None
         try:
@@ -430,11 +451,11 @@ class PooledRunner(ConcurrentRunner):
 
     # Ending calls
 
-    def response(self, call: Any, *response: Any) -> bytes:
-        if call.interrupted and call.in_context is not None and hasattr(call.in_context, "key"):
-            forget(call.in_context.key)  # the method may have caught the exception, and left its work half done
-        call.in_context, call.arguments = None, b""
-        return super().response(call, *response)
+    def forget_instance(self, call: PooledCall) -> None:
+        """Discards the instance of an interrupted method, which may have caught the exception and left its work half done."""
+        key = getattr(call.in_context, "key", None)
+        if key is not None:
+            forget(key)
 
     def cancel(self, call: Any) -> None:
         with SEND_LOCK:  # so the exception cannot cut a frame short
