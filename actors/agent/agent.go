@@ -178,6 +178,9 @@ type agent struct {
 	beats  int
 	parked map[int]usage // by process, at the last look
 
+	opened         map[string]*openSlots // by processor
+	occupancyCheck actors.AlarmClock
+
 	wideGroups map[string]*wideGroup // by processor
 	widePIDs   []int                 // the processes of wide slots, as of the last keep-alive
 }
@@ -186,6 +189,7 @@ type agent struct {
 type post struct {
 	pid      *actor.PID
 	ledger   *ledger
+	occupied *occupancy
 	job      *job
 	status   slotStatus
 	stopping bool
@@ -204,6 +208,9 @@ func (a *agent) Receive(c actor.Context) {
 		a.reconcile(c)
 	case *crowded:
 		a.makeRoom(c, m.processor)
+	case *occupancyDue:
+		a.occupancyCheck.Disarm()
+		a.countOccupied(c)
 	case *wideSlotsFull:
 		a.growWideSlots(c, m.group)
 	case *prepared:
@@ -289,6 +296,7 @@ func (a *agent) quit() {
 	a.builds.stop()
 	a.cancel()
 	a.nextBeat()
+	a.occupancyCheck.Disarm()
 }
 
 // shutdown stops all slots, and then the agent.
@@ -320,6 +328,7 @@ func (a *agent) reconcile(c actor.Context) {
 	for _, o := range now.Standby {
 		wants = append(wants, want{spares(o.Id), now.spare(o, a.config.CPUs, a.waiting[o.Id]), jobs[spares(o.Id)] != nil})
 	}
+	a.limitFractionalSlots(now, wants, jobs)
 	wide := a.wantWideSlots(now, wants, jobs)
 	wants = slices.Concat(wants, a.wantBeatSlots(now, jobs), wide)
 	a.applyDebugging(c, wants, jobs)
@@ -416,13 +425,13 @@ func (a *agent) hire(c actor.Context, key slotKey) {
 		a.system.Log.Error("cannot start slot", "actor", name, "error", err)
 		return
 	}
-	a.slots[key] = &post{pid: pid, ledger: st.ledger}
+	a.slots[key] = &post{pid: pid, ledger: st.ledger, occupied: &st.occupied}
 	a.names[pid.Id] = key
 }
 
 func (a *agent) assign(c actor.Context, p *post, j *job) {
 	if p.job != nil && p.job.same(j) && p.job.terms == j.terms && p.job.kept == j.kept && p.job.limits == j.limits && p.job.spare == j.spare &&
-		p.job.wide == j.wide && p.job.reserved == j.reserved {
+		p.job.opened == j.opened && p.job.wide == j.wide && p.job.reserved == j.reserved {
 		return
 	}
 	p.job, p.fenced = j, p.fenced || j.lostAfter > 0

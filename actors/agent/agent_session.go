@@ -60,6 +60,7 @@ func (a *agent) keepAlive(c actor.Context) {
 	a.cpus.endUnused()
 	a.followProcesses(c)
 	a.tendWideSlots(c)
+	a.countOccupied(c)
 	a.evictCostly()
 	for group, to := range a.groups {
 		to.repeated = false

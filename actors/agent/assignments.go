@@ -47,6 +47,18 @@ func (a *Assignment) slots() int {
 // spares names the spare slots of a processor in the place of a deployment.
 func spares(processor string) string { return "spare/" + processor }
 
+// owners returns the processor of each deployment, and of each name for spare slots.
+func (a *Assignments) owners() map[string]string {
+	all := make(map[string]string, len(a.Assignments)+len(a.Standby))
+	for _, d := range a.Assignments {
+		all[d.Deployment.Id] = d.Processor.Id
+	}
+	for _, o := range a.Standby {
+		all[spares(o.Id)] = o.Id
+	}
+	return all
+}
+
 // spare is how many spare slots a processor has on this node: with those that are placed
 // here, as many as could run at the same time, beside so many that wait for other calls.
 func (a *Assignments) spare(o *messages.Object, cpus, waiting int) int {

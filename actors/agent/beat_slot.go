@@ -34,7 +34,7 @@ func (a *agent) wantBeatSlots(now *Assignments, jobs map[string]*job) (wants []w
 func (j *job) forBeat() *job {
 	beat := *j
 	beat.spare, beat.kept, beat.warm = true, 0, nil
-	beat.kind = messages.SlotKind_SLOT_ORDINARY
+	beat.kind, beat.opened = messages.SlotKind_SLOT_ORDINARY, nil
 	beat.terms = terms{weight: defaultWeight, size: wholeCPU, idle: j.terms.idle, beat: true}
 	beat.key.resources, beat.environment.Resources = "", nil
 	beat.environment.AppOptions = append(slices.Clip(j.environment.AppOptions), "beat_only=true")

@@ -175,6 +175,9 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 			failure = p.status.message
 		}
 	}
+	if r.Running > 0 {
+		r.Running += int32(a.unopened(d))
+	}
 	if p := a.slots[slotKey{wideOf(d.Processor.Id), 0}]; p != nil && p.status.failures >= failedStarts && p.status.job.key == wanted {
 		r.Running, failure = 0, p.status.message
 	}

@@ -20,6 +20,8 @@ type seat struct {
 	key    slotKey
 	ledger *ledger
 
+	occupied occupancy // the agent reads it
+
 	workerBlobs SlotBlobs
 
 	job      *job            // what it runs; nil before the first
@@ -40,6 +42,7 @@ type seat struct {
 	exposed   bool       // a grant was proposed in this session: the partition may know the slot
 	announced bool       // the agent knows that one was answered
 	fenced    bool       // a crash is on its way: it closes the window, so no grant may overtake it
+	refusals  int        // of grants in a row, because the processor has too many slots
 	unask     func()     // gives up the grant that is on its way
 	ended     []*outcome // not told yet: what ends in the handling of one message is told together
 	stowing   int        // results on their way to the partition's log that are too large to go along with others
@@ -98,6 +101,8 @@ type job struct {
 	limits limits
 
 	lostAfter time.Duration // 0: its attempts are not fenced
+
+	opened *openSlots // nil unless a call takes less than a CPU
 
 	kind messages.SlotKind
 	// The remaining fields are set for wide slots and their lanes.

@@ -69,20 +69,14 @@ func (j *job) forLanes(cpus int) *job {
 	wide := *j
 	wide.kind, wide.processes, wide.proven = messages.SlotKind_SLOT_WIDE, max(cpus, 1), true
 	wide.reserved, wide.kept = j.kept, 0
+	wide.opened = nil
 	return &wide
 }
 
 // wantWideSlots returns the wide slots that this node needs, and adds their jobs. It limits the
 // other slots of those processors, and leaves them the calls that run alone.
 func (a *agent) wantWideSlots(now *Assignments, wants []want, jobs map[string]*job) (wide []want) {
-	owners := map[string]string{} // processors by deployment
-	for _, d := range now.Assignments {
-		owners[d.Deployment.Id] = d.Processor.Id
-	}
-	for _, o := range now.Standby {
-		owners[spares(o.Id)] = o.Id
-	}
-	others, groups := map[string]int{}, map[string]*wideGroup{}
+	owners, others, groups := now.owners(), map[string]int{}, map[string]*wideGroup{}
 	for i := range wants { // placed slots come first
 		w, j, processor := &wants[i], jobs[wants[i].deployment], owners[wants[i].deployment]
 		if j != nil && j.environment.Concurrency > 0 {
