@@ -82,7 +82,9 @@ func countLeases(view kv.View, p *processor.Processor, now int64, b *messages.Ba
 			continue
 		}
 		running := len(l.Running())
-		b.Running += int64(running)
+		if b.Running += int64(running); l.IsWide() {
+			b.Shared += int64(running)
+		}
 		prefetched += uint64(len(l.Leases) - running)
 		if first := l.Leases[0]; !first.Aborting && (oldest.Order == 0 || first.Order < oldest.Order) {
 			oldest = first

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/state/partition"
 	. "github.com/elasticcode/flow/internal/state/partition/partitiontest"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/messages"
@@ -40,6 +41,9 @@ func TestCallsGoToSlotsOfTheirKind(t *testing.T) {
 		t.Errorf("started %v and %v", heavy, light)
 	}
 	w.Waits("a2", "running on node , attempt 1")
+	if b := partition.Backlogs(w.State, w.Now)[0]; b.Running != 3 || b.Shared != 2 || b.Runnable != 2 || b.RunnableAlone != 1 {
+		t.Errorf("the backlog is %v", b)
+	}
 	w.WantStarted(Starts(w.Ok(light[1])), "a3")
 	w.WantStarted(Starts(w.Ok(light[0])))
 	w.WantStarted(Starts(w.Ok(heavy[0])), "h2")
