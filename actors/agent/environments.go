@@ -244,7 +244,7 @@ func (b *builder) build(e *environment) {
 		unforked := ""
 		if worker != nil { // here, since an agent that ends never hears of it
 			context.AfterFunc(ctx, worker.drop)
-			if unforked = b.unforked(result); !keep {
+			if unforked = b.unforked(atLevel(result, b.level)); !keep {
 				b.system.After(trialStays, worker.drop)
 			}
 		} else {

@@ -3,6 +3,7 @@ package agent
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -19,6 +20,8 @@ type nodeScheduler struct {
 	mu        sync.Mutex
 	scheduler *scheduler
 	slots     map[*claim]*actor.PID
+	cold      []coldClaim  // oldest first
+	asking    atomic.Int32 // the length of cold; may be read without mu
 }
 
 func newNodeScheduler(s *actors.System, n int) *nodeScheduler {
@@ -47,6 +50,8 @@ func (n *nodeScheduler) change(c *claim, t terms) {
 }
 
 func (n *nodeScheduler) quit(c *claim) {
+	n.withdraw(c)
+	n.takeReceived(c).discard()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.notify(n.scheduler.quit(c, time.Now()))
@@ -145,6 +150,7 @@ func (n *nodeScheduler) stopped(c *claim) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.scheduler.stopped(c)
+	n.unlist(c)
 }
 
 func (n *nodeScheduler) endUnused() {

@@ -36,7 +36,6 @@ type owner struct {
 
 	generation uint64
 	worker     *workerHandle
-	asked      time.Time // for the worker
 	cancel     context.CancelFunc
 	reaped     chan struct{} // closed when the worker's processes are gone
 	cause      cause         // why the worker is being ended
@@ -191,7 +190,7 @@ func (w *work) read() {
 
 func (o *owner) start(c actor.Context) {
 	o.generation = o.system.Generation.Add(1)
-	o.reaped, o.asked = make(chan struct{}), time.Now()
+	o.reaped = make(chan struct{})
 	ctx, cancel := context.WithCancel(context.Background())
 	o.cancel = cancel
 	// The worker's goroutine must not touch the actor: it posts to it.
@@ -203,14 +202,18 @@ func (o *owner) start(c actor.Context) {
 		system.Tell(self, &workerEvents{generation, some})
 	}
 	if o.moved.accept(ctx, events) {
-		o.worker = o.moved
+		if o.worker = o.moved; !o.moved.wasLoaded {
+			c.Send(o.slot, &loading{o.generation, o.worker})
+		}
 		return
 	}
 	worker, err := startMovable(ctx, o.workers, o.env, events)
 	if err != nil {
 		o.fail(c, Exited{Reason: err.Error()})
 	}
-	o.worker = worker
+	if o.worker = worker; o.env.Sharing == nil {
+		c.Send(o.slot, &loading{o.generation, worker})
+	}
 }
 
 func (o *owner) feed(c actor.Context, f *feed) {
@@ -369,7 +372,7 @@ func (o *owner) ready(c actor.Context) {
 		if o.env.Sharing == nil || o.env.Sharing.Processes == 0 { // a pool has thousands of workers, and no memory limit
 			base, _ = h.Used()
 		}
-		h.life = &workerStats{base: base, worker: h.worker, name: c.Self().Id, slot: o.number, firstPID: pid, ready: time.Now(), startDuration: time.Since(o.asked)}
+		h.life = &workerStats{base: base, worker: h.worker, name: c.Self().Id, slot: o.number, firstPID: pid, ready: time.Now(), startDuration: time.Since(h.started)}
 	}
 	o.base, o.worked = h.life.base, h.life.calls.Load() > 0
 	c.Send(o.slot, &ready{o.generation, pid, h.Dir(), h})

@@ -3,6 +3,8 @@ package agent
 import (
 	"slices"
 	"time"
+
+	"github.com/elasticcode/flow/messages"
 )
 
 const (
@@ -39,10 +41,12 @@ func (p *scheduler) resting() map[int]time.Time {
 }
 
 // evictCostly stops resting workers that used too much CPU between two samples. If resting workers use
-// too much memory in total, it also stops the longest idle ones.
+// too much memory in total, it also stops the longest idle ones. It spares an external node's last loaded
+// worker, because that node's memory was chosen for its app.
 func (p *scheduler) evictCostly(before, now map[int]usage) decision {
 	resting, ends, left := p.resting(), map[int]bool{}, p.memory/parkedMemoryPart
 	parked := p.parked()
+	var large *claim // the most recently used worker of an external node that exceeds the memory
 	for _, c := range slices.Backward(parked) {
 		used, rests := resting[c.process]
 		if !rests {
@@ -53,7 +57,12 @@ func (p *scheduler) evictCostly(before, now map[int]usage) decision {
 		computes := was.at.After(used) && is.at.After(was.at) && (is.cpu-was.cpu)*parkedCPUPart >= is.at.Sub(was.at)
 		if ends[c.process] = computes || p.memory > 0 && is.memory > left; !ends[c.process] {
 			left -= is.memory
+		} else if large == nil && !computes && !c.beat && c.warm.job != nil && messages.IsVersion(c.warm.job.commit) {
+			large = c
 		}
+	}
+	if large != nil && !slices.ContainsFunc(p.claims, func(c *claim) bool { return c.share == large.share && c.worker && c.process != 0 && !ends[c.process] }) {
+		ends[large.process] = false
 	}
 	return decision{evicted: p.end(slices.DeleteFunc(parked, func(c *claim) bool { return !ends[c.process] }))}
 }

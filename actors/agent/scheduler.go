@@ -64,6 +64,7 @@ type claim struct {
 	worker   bool      // the slot has a worker process
 	process  int       // the process ID from ready until exit; otherwise 0
 	warm     warm      // set while process is; other slots may take this worker over
+	received warm      // the worker that the slot got in an exchange, until it has an owner
 
 	// The remaining fields are for display only.
 	call       messages.CallID // the call that last requested a CPU

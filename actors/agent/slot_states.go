@@ -67,5 +67,9 @@ func (n *nodeScheduler) slotStates() map[string]*messages.SlotInfo {
 		}
 		all[slot.Id] = s
 	}
+	for _, c := range n.cold { // it has a CPU, but no worker that is ready
+		s := all[n.slots[c.claim].Id]
+		s.State, s.Since, s.Call = "waiting", c.since.UnixMicro(), c.call.String()
+	}
 	return all
 }

@@ -10,16 +10,18 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// movable is a worker that can move from one owner to another while it is idle.
+// movable is a worker that can move from one owner to another while it is idle or loading.
 type movable struct {
-	worker Worker
-	end    context.CancelFunc // cancels the worker's context
-	life   *workerStats       // set by the first owner when the worker is ready, before it can move
+	worker  Worker
+	end     context.CancelFunc // cancels the worker's context
+	started time.Time
+	life    *workerStats // set by its owner when the worker is ready, before it can move again
 
 	mu          sync.Mutex                   // guards the fields below, the holds, and the order of events
 	holder      atomic.Pointer[workerHandle] // may be read without mu
 	outstanding int                          // calls sent and not yet completed
 	wants       int                          // Wants events without a Resume
+	loaded      bool                         // Ready has been delivered
 	ending      bool                         // the worker is exiting or has exited
 	evicted     atomic.Bool                  // another worker needs its units; may be read without mu
 }
@@ -28,15 +30,16 @@ type movable struct {
 // effect on it, and killing it only delivers Exited to the old owner.
 type workerHandle struct {
 	*movable
-	events   func(...Event) // nil until the owner starts
-	buffered []Event        // events buffered until then
-	exited   bool           // Exited was delivered after the worker moved
+	events    func(...Event) // nil until the owner starts
+	buffered  []Event        // events buffered until then
+	wasLoaded bool           // Ready went to an earlier owner
+	exited    bool           // Exited was delivered after the worker moved
 }
 
 // startMovable starts a worker, as Workers.Start does.
 func startMovable(ctx context.Context, workers Workers, env messages.Environment, events func(...Event)) (*workerHandle, error) {
 	own, end := context.WithCancel(context.Background())
-	h := &workerHandle{movable: &movable{end: end}, events: events}
+	h := &workerHandle{movable: &movable{end: end, started: time.Now()}, events: events}
 	h.holder.Store(h)
 	worker, err := workers.Start(own, env, h.onEvents)
 	if err != nil {
@@ -53,6 +56,8 @@ func (m *movable) onEvents(some ...Event) {
 	defer m.mu.Unlock()
 	for _, e := range some {
 		switch e.(type) {
+		case Ready:
+			m.loaded = true
 		case *Done:
 			m.outstanding--
 		case Wants:
@@ -92,12 +97,40 @@ func (h *workerHandle) move() *workerHandle {
 	if !h.unused() {
 		return nil
 	}
-	next := &workerHandle{movable: h.movable}
+	return h.next()
+}
+
+func (h *workerHandle) next() *workerHandle {
+	next := &workerHandle{movable: h.movable, wasLoaded: h.loaded}
 	h.holder.Store(next)
 	return next
 }
 
-// accept attaches an owner to a moved worker and delivers Ready. It returns false if the worker has
+// exchange moves both an idle worker and a loading one, or neither. The caller holds the scheduler's
+// lock, so nobody else locks two workers.
+func (h *workerHandle) exchange(loading *workerHandle) (given, taken *workerHandle) {
+	if h.movable == loading.movable {
+		return nil, nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	loading.mu.Lock()
+	defer loading.mu.Unlock()
+	if !h.unused() || !loading.unused() || loading.loaded {
+		return nil, nil
+	}
+	return h.next(), loading.next()
+}
+
+// discard kills a moved worker that no owner will accept. h may be nil.
+func (h *workerHandle) discard() {
+	if h != nil {
+		h.Kill()
+		h.end()
+	}
+}
+
+// accept attaches an owner to a moved worker and delivers Ready if it is loaded. It returns false if the worker has
 // exited since, or if an earlier incarnation of the owner accepted it. h may be nil.
 func (h *workerHandle) accept(ctx context.Context, events func(...Event)) bool {
 	if h == nil {
@@ -113,7 +146,12 @@ func (h *workerHandle) accept(ctx context.Context, events func(...Event)) bool {
 		return false
 	}
 	h.events = events
-	events(append([]Event{Ready{}}, h.buffered...)...)
+	if h.wasLoaded {
+		events(Ready{})
+	}
+	if len(h.buffered) > 0 {
+		events(h.buffered...)
+	}
 	context.AfterFunc(ctx, h.release)
 	return true
 }

@@ -21,6 +21,9 @@ func (s *Service) explainCPU(ctx context.Context, id messages.CallID, why *messa
 	default:
 		return
 	}
+	if s.explainStart(ctx, id, why) {
+		return
+	}
 	processor, placed, others := s.placementOf(ctx, why)
 	lending, busy := 0, 0
 	for _, node := range placed {

@@ -8,7 +8,8 @@ import (
 )
 
 func TestBuildProblemsAreGroupedWarnings(t *testing.T) {
-	problems := []*messages.BuildProblem{{Processor: "S", Node: "a", Message: "tax differs"}, {Processor: "F", Node: "a", Failed: true}}
+	problems := []*messages.BuildProblem{{Processor: "S", Node: "a", Message: "tax differs"}, {Processor: "F", Node: "a", Failed: true},
+		{Processor: "S", Node: "a", Unforked: true, Message: "explain shows this"}}
 	for _, node := range []string{"e", "d", "c", "b"} {
 		problems = append(problems, &messages.BuildProblem{Processor: "S", Node: node, Failed: true, Message: "pip failed on " + node + "\nno index\n"})
 	}

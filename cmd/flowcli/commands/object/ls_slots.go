@@ -27,7 +27,7 @@ It is in one of these states:
 
   busy     running a call
   lending  its call is waiting for another call's result, so other slots can use its CPU
-  waiting  waiting for a CPU (position 1 is next), for memory, or for a resource such as a GPU
+  waiting  waiting for a CPU (position 1 is next), memory, a resource such as a GPU, or a worker to load
   idle     holding a CPU without a call; the CPU is released when another slot needs it
   parked   keeping its worker process alive, without holding a CPU`,
 		Example: "flowcli ls slots\nflowcli ls slots pyfi.processors.sample",
