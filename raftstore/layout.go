@@ -30,6 +30,9 @@ type Replica struct {
 
 const removed = ".removed"
 
+// logKinds are the formats that --log-store can select.
+var logKinds = []string{"wal", "bolt"}
+
 func (s *Store) groupsDir() string { return filepath.Join(s.config.Dir, "groups") }
 
 func (r Replica) name() string { return fmt.Sprintf("%d-%d", r.ID, r.Incarnation) }
@@ -140,6 +143,9 @@ func (s *Store) prepareDir(r Replica) (dir string, made bool, err error) {
 		return dir, false, nil
 	}
 	if got := strings.TrimSpace(string(kind)); err == nil && got != s.parts.Logs.Kind() {
+		if !slices.Contains(logKinds, got) {
+			return dir, true, fmt.Errorf("%s names no known log format: %w", filepath.Join(dir, "kind"), ErrCorrupt)
+		}
 		err = messages.Errorf(messages.Conflict, "open log", dir, "the node's Raft log is stored in format %q, but --log-store is %q", got, s.parts.Logs.Kind()).
 			WithHint("start the node with the --log-store that it was created with")
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -68,6 +69,12 @@ func (g *Group) openStores() error {
 	}
 	g.dir = dir
 	if !made {
+		switch at, err := g.readState(); {
+		case err != nil && !errors.Is(err, messages.Conflict):
+			return err
+		case at.applied > 0 && !g.logless:
+			return fmt.Errorf("%s is missing, although the replica has applied entry %d: %w", filepath.Join(dir, "kind"), at.applied, ErrCorrupt)
+		}
 		// A state without a log is what an earlier replica left.
 		if err := g.store.erase(g.id); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -124,6 +125,9 @@ func (s *Store) OpenGroup(c GroupConfig) (*Group, error) {
 	if err != nil {
 		if errors.Is(err, ErrCorrupt) && !errors.Is(err, ErrLostState) {
 			err = fmt.Errorf("%w: %w", ErrLostState, err)
+		}
+		if errors.Is(err, ErrLostState) {
+			err = fmt.Errorf("%s: %w", filepath.Join(s.groupsDir(), Replica{c.ID, c.Incarnation}.name()), err)
 		}
 		return nil, fmt.Errorf("cannot open replica %s of %s: %w", serverID(s.config.Node, c.Incarnation), c.ID.Name(), err)
 	}

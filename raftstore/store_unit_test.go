@@ -206,6 +206,8 @@ func TestUnusableDirectoriesAreReported(t *testing.T) {
 		must(t, os.Mkdir(filepath.Dir(kind)+removed, 0o700))
 		wantError(t, "replica that cannot be renamed", s.RemoveGroup(t.Context(), 1, 1), fs.ErrExist)
 		must(t, errors.Join(os.Remove(kind), os.WriteFile(kind, []byte("other\n"), 0o600)))
+		wantError(t, "an unknown log format", errorOf(f.tryOpen()), ErrCorrupt)
+		must(t, os.WriteFile(kind, []byte("bolt\n"), 0o600))
 		wantError(t, "another log format", errorOf(f.tryOpen()), messages.Conflict)
 
 		f.replica.ID = 2

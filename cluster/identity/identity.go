@@ -81,12 +81,9 @@ func Open(path, name, newName string) (*Directory, error) {
 	if err := makeDurable(path); err != nil {
 		return nil, messages.Errorf(messages.Invalid, op, path, "%v", err).WithHint("choose another directory with --data")
 	}
-	lock, ok, err := discovery.Lock(filepath.Join(path, lockFile))
+	lock, err := takeLock(path)
 	if err != nil {
-		return nil, messages.Errorf(messages.Invalid, op, path, "%v", err).WithHint("choose another directory with --data")
-	}
-	if !ok {
-		return nil, messages.Errorf(messages.Conflict, op, path, "the data directory is in use by another node (%s)", discovery.Holder(filepath.Join(path, lockFile))).WithHint("stop that node, or choose another directory with --data")
+		return nil, err
 	}
 	d := &Directory{path: path, lock: lock, made: made}
 	i, err := Read(path)
@@ -106,6 +103,18 @@ func Open(path, name, newName string) (*Directory, error) {
 		return nil, fmt.Errorf("%s %s: %w", op, path, err)
 	}
 	return d, nil
+}
+
+func takeLock(path string) (*os.File, error) {
+	const op = "open data directory"
+	lock, ok, err := discovery.Lock(filepath.Join(path, lockFile))
+	if err != nil {
+		return nil, messages.Errorf(messages.Invalid, op, path, "%v", err).WithHint("choose another directory with --data")
+	}
+	if !ok {
+		return nil, messages.Errorf(messages.Conflict, op, path, "the data directory is in use by another node (%s)", discovery.Holder(filepath.Join(path, lockFile))).WithHint("stop that node, or choose another directory with --data")
+	}
+	return lock, nil
 }
 
 func holdsStandby(path string) bool {

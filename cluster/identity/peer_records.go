@@ -58,8 +58,8 @@ func (d *Directory) Met() (*Met, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, nil
 	}
-	if err == nil {
-		err = json.Unmarshal(b, &m.last)
+	if err == nil && (json.Unmarshal(b, &m.last) != nil || m.last == nil) {
+		err = fmt.Errorf("%s %w", filepath.Join(d.path, metFile), ErrDamaged)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the file in which this node tracks restarts of other nodes: %w", err)

@@ -67,6 +67,16 @@ func (a *Authority) PEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw})
 }
 
+// Matches reports whether a result of PEM belongs to this authority. Each result has a different signature.
+func (a *Authority) Matches(text []byte) bool {
+	block, _ := pem.Decode(text)
+	if block == nil {
+		return false
+	}
+	other, err := x509.ParseCertificate(block.Bytes)
+	return err == nil && a.key.PublicKey.Equal(other.PublicKey)
+}
+
 // fingerprint identifies an authority by its public key.
 func fingerprint(c *x509.Certificate) []byte {
 	sum := sha256.Sum256(c.RawSubjectPublicKeyInfo)

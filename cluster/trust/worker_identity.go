@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -122,4 +123,22 @@ func (w *WorkerIdentity) Network(over peer.Network) peer.Network {
 		client: &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, VerifyConnection: w.verifyServer,
 			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return w.certificate() }},
 	}
+}
+
+// Describe requests the network's ID and servers from the server at a peer address. It uses the
+// handshake of worker nodes, which needs no node ID. secret is nil if the network has none.
+func Describe(ctx context.Context, over peer.Network, address string, secret *Secret) (*messages.WorkerJoinResponse, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	w := &WorkerIdentity{key: key}
+	if w.public, err = x509.MarshalPKIXPublicKey(&key.PublicKey); err != nil {
+		return nil, err
+	}
+	var token JoinToken
+	if secret != nil {
+		token = secret.LocalJoinToken()
+	}
+	return w.Join(ctx, over, address, token)
 }

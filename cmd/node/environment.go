@@ -18,8 +18,11 @@ func variable(flag string) string {
 // spreadDelayVariable lets end-to-end tests shorten config.Config.SpreadDelay. It is not a setting for users.
 const spreadDelayVariable = "FLOW_TEST_SPREAD_DELAY"
 
+// scrubDelayVariable does the same for config.Config.ScrubDelay.
+const scrubDelayVariable = "FLOW_TEST_SCRUB_DELAY"
+
 // foreignVariables lists the variables that flowcli, the clients, running calls and this project's tests use.
-var foreignVariables = []string{"FLOW_API", "FLOW_USER", "FLOW_TOKEN", "FLOW_PASSWORD", "FLOW_CA", "FLOW_CALL", "FLOW_SOCKET", "FLOW_ATTEMPT", "FLOW_TRACKING", "FLOW_WORKER", "FLOW_BIN", "FLOW_SEED", tokenVariable, spreadDelayVariable}
+var foreignVariables = []string{"FLOW_API", "FLOW_USER", "FLOW_TOKEN", "FLOW_PASSWORD", "FLOW_CA", "FLOW_CALL", "FLOW_SOCKET", "FLOW_ATTEMPT", "FLOW_TRACKING", "FLOW_WORKER", "FLOW_BIN", "FLOW_SEED", tokenVariable, spreadDelayVariable, scrubDelayVariable}
 
 // unknownVariables returns a warning for each FLOW_ variable that matches no setting and may be misspelled.
 func unknownVariables(f *pflag.FlagSet, environ []string) (all []string) {

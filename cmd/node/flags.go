@@ -72,6 +72,7 @@ longer, start the nodes with --feature-level set to the network's current level.
 Commands:
   worker    Run the app that is installed here, such as in your own image
   restore   Create a data directory from a backup (see "%[1]s restore --help")
+  repair    Replace a damaged server's data with a copy from the others (see "%[1]s repair --help")
   recover   Recover after most nodes are permanently lost (see "%[1]s recover --help")
   token     Print an admin token; requires read access to a data directory
 
@@ -166,6 +167,11 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 		}
 	}
 	var err error
+	if delay, _ := env(scrubDelayVariable); delay != "" {
+		if c.ScrubDelay, err = time.ParseDuration(delay); err != nil {
+			return &o, fmt.Errorf("%s: %w", scrubDelayVariable, err)
+		}
+	}
 	if delay, _ := env(spreadDelayVariable); delay != "" {
 		if c.SpreadDelay, err = time.ParseDuration(delay); err != nil {
 			return &o, fmt.Errorf("%s: %w", spreadDelayVariable, err)

@@ -22,7 +22,7 @@ import (
 )
 
 // commands are what a node's program does besides being a node.
-var commands = map[string]func(args []string, env func(string) (string, bool)) int{"restore": restoreData, "recover": recoverData, "token": printToken}
+var commands = map[string]func(args []string, env func(string) (string, bool)) int{"restore": restoreData, "recover": recoverData, "repair": repairData, "token": printToken}
 
 // program is what this one is called here: "node" is often another.
 func program() string { return filepath.Base(os.Args[0]) }

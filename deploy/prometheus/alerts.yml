@@ -66,6 +66,13 @@ groups:
         annotations:
           summary: "A server's disk is stalled. flowcli doctor names the server."
           runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#stalled-disk
+      - alert: FlowDamaged
+        expr: flow_damaged == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data, and has not repaired itself. flowcli doctor shows why."
+          runbook_url: https://github.com/elasticcode/flow/blob/main/docs/operations/trouble.md#damaged-files
       - alert: FlowDiskFilling
         expr: flow_disk_free_bytes <= 0.3 * flow_disk_size_bytes and flow_disk_reserve_bytes
         for: 10m

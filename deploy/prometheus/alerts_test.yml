@@ -167,6 +167,20 @@ tests:
           - {labels: '{alertname="FlowDiskFilling"}', value: 1}
           - {labels: '{alertname="FlowDiskHold"}', value: 1}
           - {labels: '{alertname="FlowDiskStalled"}', value: 1}
+  - name: one server repairs itself, and another stays damaged
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flow", instance="a"}', values: 1x20}
+      - {series: 'flow_damaged{instance="a"}', values: 0 1 1 0x17}
+      - {series: 'flow_damaged{instance="b"}', values: 0 1x19}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="FlowDamaged"}', value: 1}
   - name: the bucket of the continuous backup is down
     interval: 1m
     input_series:

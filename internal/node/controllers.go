@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/cluster"
 	"github.com/elasticcode/flow/internal/node/controller"
+	"github.com/elasticcode/flow/internal/node/repair"
 	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/messages"
 )
@@ -31,7 +32,7 @@ func (n *Node) live() {
 	planner := &controller.Planner{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Router: n.router,
 		SpreadDelay: n.config.SpreadDelay, Now: n.boundary.Now, Log: n.log}
 	monitor := &controller.HealthMonitor{Self: n.self, Info: n.info, Config: n.config, DataDir: n.place.Path, Boundary: n.boundary,
-		Gossip: n.gossip, Store: n.store, Blobs: n.blobs, Rollback: n.rollback, Disk: &n.disk, Kick: n.kick, Log: n.log}
+		Gossip: n.gossip, Store: n.store, Blobs: n.blobs, Rollback: n.rollback, Disk: &n.disk, Damaged: n.damage.Suspected, Kick: n.kick, Log: n.log}
 	l := &loops{
 		align: cluster.NewAlign(cluster.AlignConfig{Self: n.self.Node, Groups: n.configurations, Placements: n.model.Placements, Router: n.router, Unfit: monitor.Unfit, Relieve: planner.TransferLeadership, Logger: n.log}),
 		host: cluster.NewHost(cluster.HostConfig{Self: n.self.Node, Opened: n.replicas.Incarnations, Placements: n.duePlacements, Router: n.router,
@@ -78,8 +79,10 @@ func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 		&controller.DiskReporter{Gossip: n.gossip, Disk: &n.disk, Log: n.log},
 		&controller.Purger{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Peers: n.peers,
 			Router: n.router, Store: n.store, Blobs: n.blobs, Snapshots: n.snapshots, Disk: &n.disk,
-			BackupStatus: n.continuous.Status, Log: n.log},
+			BackupStatus: n.continuous.Status, HoldsOldFiles: func() bool { return repair.HoldsOldFiles(n.place.Path) }, Log: n.log},
 		n.knocker,
+		n.scrubber,
+		repairLoop{n},
 	}
 }
 

@@ -16,7 +16,6 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
-	"github.com/elasticcode/flow/raftstore"
 )
 
 // enterNetwork finds out which network the node belongs to, founds it if there
@@ -104,7 +103,7 @@ func (n *Node) belong(network string) error {
 func (n *Node) configurations() map[messages.GroupID]cluster.Configuration {
 	out := map[messages.GroupID]cluster.Configuration{}
 	for id, r := range n.replicas.All() {
-		out[id] = r
+		out[id] = fitConfiguration{r, n}
 	}
 	if n.accessMode.AboutToClose() {
 		delete(out, messages.Meta) // another node with a replica would not require authentication yet
@@ -165,7 +164,10 @@ func (n *Node) closeNew() error {
 // about to join: the others make use of what it does not know. nil: it can, as far
 // as it has heard.
 func (n *Node) outdated(network string) error {
-	level := n.storedLevel()
+	level, unreadable := storedModel(n.boundary.KV, model.FeatureLevel)
+	if unreadable != nil {
+		return unreadable
+	}
 	for _, m := range n.gossip.Members() {
 		if m.NetworkID == network {
 			level = max(level, m.FeatureLevel)
@@ -179,11 +181,4 @@ func (n *Node) outdated(network string) error {
 		err = err.WithHint("start the node without --feature-level; a network's feature level never decreases")
 	}
 	return err
-}
-
-// storedLevel is the level that the model on this node's disk says.
-func (n *Node) storedLevel() uint32 {
-	snapshot := n.boundary.KV.Snapshot()
-	defer snapshot.Close()
-	return model.FeatureLevel(raftstore.StateOf(snapshot, messages.Meta))
 }

@@ -35,6 +35,7 @@ import (
 	"github.com/elasticcode/flow/internal/node/knock"
 	"github.com/elasticcode/flow/internal/node/membership"
 	"github.com/elasticcode/flow/internal/node/metrics"
+	"github.com/elasticcode/flow/internal/node/repair"
 	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/node/runner"
 	"github.com/elasticcode/flow/internal/node/secrets"
@@ -93,6 +94,12 @@ type Node struct {
 	door    *knock.Door
 	knocker *knock.Knocker
 
+	damage   *repair.Monitor
+	scrubber *repair.Scrubber
+	health   *repair.HealthService
+	plan     *repair.Plan // nil unless this server is replacing a damaged one
+	stuck    bool         // a part did not close, and may still write to the data directory
+
 	workerService *workerservice.Service // set before the API serves
 
 	disk        controller.DiskCondition
@@ -129,18 +136,38 @@ func (n *Node) Run(ctx context.Context) (err error) {
 	}
 	n.stopping, n.fail = context.WithCancelCause(ctx)
 	defer n.fail(nil)
+	if n.place, err = host.OpenPlace(n.stopping, n.config); err != nil {
+		return err
+	}
+	defer func() {
+		if err = errors.Join(err, n.place.Close()); n.place.Used {
+			n.self.Printf("stopped")
+		}
+	}()
+	n.self = membership.NewSelf(n.place.Directory.Identity(), n.place, n.config.Announce)
+	n.log = slog.New(n.peerNames.Wrap(n.log.Handler())).With("node", n.self.Name())
+	n.damage = repair.OpenMonitor(n.place.Path)
+	if err = n.checkDirectory(); err == nil {
+		err = n.serve(ctx)
+	}
+	return n.afterStop(ctx, err)
+}
+
+// serve opens the server's parts, runs them until the server stops, and closes them.
+func (n *Node) serve(ctx context.Context) (err error) {
 	var closers shutdown.Closers
 	var overdue *time.Timer
 	defer func() {
-		err = errors.Join(err, closers.Close(n.config.Grace+shutdown.Timeout))
+		n.fail(err)
+		closing := closers.Close(n.config.Grace + shutdown.Timeout)
+		if n.stuck = errors.Is(closing, context.DeadlineExceeded); n.stuck && errors.Is(err, shutdown.ErrRestart) {
+			err = fmt.Errorf("%v; start it again", err) // only a new process is safe
+		}
 		if overdue != nil {
 			overdue.Stop()
 		}
-		if err == nil {
+		if err = errors.Join(err, closing); err == nil {
 			err = replicaOpener{n}.failure()
-		}
-		if n.place != nil && n.place.Used {
-			n.self.Printf("stopped")
 		}
 	}()
 
@@ -189,18 +216,12 @@ func (n *Node) Run(ctx context.Context) (err error) {
 // open takes hold of everything that the node needs, in the order in which one
 // thing needs another; closers end them the other way round.
 func (n *Node) open(c *shutdown.Closers) (err error) {
-	if n.place, err = host.OpenPlace(n.stopping, n.config); err != nil {
-		return err
-	}
-	c.Add("place", func(context.Context) error { return n.place.Close() })
-	n.self = membership.NewSelf(n.place.Directory.Identity(), n.place, n.config.Announce)
-	n.log = slog.New(n.peerNames.Wrap(n.log.Handler())).With("node", n.self.Name())
 	n.members = &membership.View{Self: n.self, Config: n.config, Place: n.place, Model: n.model, Replicas: n.replicas, Log: n.log}
 	n.model.Joining = n.members.Joining
 	met := n.place.Directory.Peers()
 	n.members.Addresses.Store(&met)
 	if n.boundary, err = host.Open(n.config, n.place, n.log); err != nil {
-		return n.damaged(err)
+		return err
 	}
 	if err := n.openTrust(); err != nil {
 		return errors.Join(err, n.boundary.KV.Close())
@@ -213,7 +234,7 @@ func (n *Node) open(c *shutdown.Closers) (err error) {
 	// What is opened later is closed earlier: the replicas hand leadership over
 	// while peers still hear them and gossip still counts this node in.
 	if err := n.openNetwork(c); err != nil {
-		return errors.Join(n.damaged(err), n.boundary.KV.Close())
+		return errors.Join(err, n.boundary.KV.Close())
 	}
 	applied := func(ctx context.Context, node messages.NodeID, r raftstore.Replica) uint64 {
 		return replica.AppliedAt(ctx, n.peers, node, r)
@@ -225,11 +246,11 @@ func (n *Node) open(c *shutdown.Closers) (err error) {
 		SnapshotBytes: n.config.Snapshot, TrailingBytes: n.config.Snapshot,
 		PageBytes: n.config.Snapshot / 4},
 		raftstore.Parts{KV: n.boundary.KV, Logs: n.boundary.Logs, Pulse: n.peers.PulseLayer(), Now: n.boundary.Now, Free: n.boundary.Free, Other: n.members.DiskStatus, Full: n.isDiskFull, Applied: applied, Report: report, Clocks: controller.CompareClocks(n.stopping, n.self.Boot, n.members), Logger: n.log, Name: n.members.NameOf}); err != nil {
-		return errors.Join(n.damaged(err), n.boundary.KV.Close())
+		return errors.Join(err, n.boundary.KV.Close())
 	}
 	c.Add("store", func(ctx context.Context) error { n.sayHandover(); return n.store.Close(ctx) })
 	if err := n.openBlobs(c); err != nil {
-		return n.damaged(err)
+		return err
 	}
 	n.createServices()
 	if err := n.openWork(c); err != nil {
@@ -288,9 +309,10 @@ func (n *Node) createServices() {
 	n.codeStore = &codestore.Store{Model: n.model, Router: n.router, Blobs: n.blobs, TestClock: n.config.TestClock}
 	n.createControllers()
 	n.createKnocking()
+	n.openRepair()
 	n.status = &status.Reporter{Self: n.self, Model: n.model, Replicas: n.replicas, Members: n.members, Gossip: n.gossip,
 		Peers: n.peers, Router: n.router, BackupStatus: n.continuous.Status, Query: n.query, Removed: n.removed,
-		Stopping: n.stopping, Foreign: n.foreignServers}
+		Stopping: n.stopping, Foreign: n.foreignServers, Damaged: n.health.Damaged}
 }
 
 // openWork opens what runs code: sources, workers, actors.
@@ -365,7 +387,7 @@ type serverInputs struct {
 func describe(n *Node) *messages.NodeInfo {
 	port := n.place.Seat.Entry().Port
 	hostname, _ := os.Hostname()
-	info := &messages.NodeInfo{Id: string(n.self.Node), Name: n.self.Name(), AnyName: n.config.Name == "", Boot: n.self.Boot, Cpus: int32(n.config.CPUs),
+	info := &messages.NodeInfo{Id: string(n.self.Node), Name: n.self.Name(), AnyName: n.config.Name == "" && !n.keepsName(), Boot: n.self.Boot, Cpus: int32(n.config.CPUs),
 		ApiAddress: config.Address(n.config.Advertise, port), PeerAddress: config.Address(n.config.Advertise, port+1), GossipAddress: config.Address(n.config.Advertise, port+2),
 		Hostname: hostname, Version: messages.Version, FeatureLevel: n.level, Pid: int32(os.Getpid()), Owner: systemUser(), Isolation: n.isolation, Labels: n.config.Labels, Zone: n.config.Zone}
 	info.Resources = n.config.Resources

@@ -188,7 +188,7 @@ func (n *Node) watchFailure(rep *replica.Replica) {
 
 // failed says of a replica that has failed why that was, and what to do.
 func (n *Node) failed(rep *replica.Replica) error {
-	return n.damaged(fmt.Errorf("the replica of %s stopped: %w%s", rep.ID().Name(), rep.Err(), host.DiskAdvice(rep.Err(), n.place.Path)))
+	return fmt.Errorf("the replica of %s stopped: %w%s", rep.ID().Name(), rep.Err(), host.DiskAdvice(rep.Err(), n.place.Path))
 }
 
 // failure says of a node that has stopped, as it was told to, whether a replica failed on
@@ -238,16 +238,7 @@ func (n *Node) openAssigned(ctx context.Context, group messages.GroupID, due *me
 func (n *Node) openDue(_ context.Context, group messages.GroupID, due *messages.Replica) error {
 	err := replicaOpener{n}.openDue(group, due)
 	if errors.Is(err, raftstore.ErrLostState) || errors.Is(err, raftstore.ErrDiverged) || errors.Is(err, syscall.EIO) {
-		err = n.damaged(err)
 		n.fail(err)
 	}
 	return err
-}
-
-// damaged says what to do about a disk that does not hold what was written.
-func (n *Node) damaged(err error) error {
-	if !errors.Is(err, raftstore.ErrCorrupt) && !errors.Is(err, raftstore.ErrLostState) && !errors.Is(err, raftstore.ErrDiverged) {
-		return err
-	}
-	return fmt.Errorf("%w. To recover, move %s aside. Then start the node with an empty data directory, the same --name, and --join set to a member's gossip address. The node copies its data from the other nodes. A single-node network must be restored from a backup", err, n.place.Path)
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"net"
@@ -13,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
@@ -25,6 +27,12 @@ func (n *Node) openTrust() error {
 	secret, err := n.findSecret()
 	if err != nil {
 		return err
+	}
+	if lost := n.lostSecret(fs.ErrNotExist); secret == nil && lost != nil {
+		// A network without authentication may have given up its secret.
+		if closed, _ := storedModel(n.boundary.KV, func(v kv.View) bool { a := model.ReadAccess(v); return a.Closed || !a.Founded }); closed && n.config.Access != model.Open {
+			return lost
+		}
 	}
 	if secret == nil && !n.config.Insecure && !config.IsLoopback(n.config.Bind) {
 		return n.config.ExposedError()
@@ -40,6 +48,7 @@ func (n *Node) openTrust() error {
 	if err != nil {
 		return err
 	}
+	n.warnOfChangedSecret(authority)
 	names := []string{n.config.Bind, n.config.Advertise}
 	if host, err := os.Hostname(); err == nil {
 		names = append(names, host)
@@ -67,7 +76,7 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 	}
 	kept, err := trust.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
+		return nil, cmp.Or(n.lostSecret(err), err)
 	}
 	if text := n.config.Invite(); text != "" && (kept != nil || n.config.Secret == "") {
 		invite, err := trust.ReadInvite(text)
@@ -103,6 +112,9 @@ func (n *Node) findSecret() (*trust.Secret, error) {
 	}
 	if n.config.Access != model.Closed {
 		return nil, nil
+	}
+	if lost := n.lostSecret(fs.ErrNotExist); lost != nil {
+		return nil, lost
 	}
 	if n.self.Network() != "" || others || len(n.config.Join) > 0 && n.config.Expect == 0 {
 		return nil, messages.Errorf(messages.Invalid, "start node", n.self.Name(), "--access closed requires a network secret (a key that all nodes share), and this network has none yet").

@@ -35,17 +35,18 @@ func formatOf(level uint32) pebble.FormatMajorVersion {
 	return formats[min(int(level), len(formats)-1)]
 }
 
-// formatToOpen returns the format of an existing store. A new store gets the lowest format, because
+// formatToOpen returns the format and the manifest of an existing store.
+// A new store gets the lowest format, because
 // its node does not know the network's level yet.
-func formatToOpen(dir string, on vfs.FS) (pebble.FormatMajorVersion, error) {
+func formatToOpen(dir string, on vfs.FS) (format pebble.FormatMajorVersion, manifest string, err error) {
 	d, err := pebble.Peek(dir, on)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !d.Exists {
-		return formatOf(0), nil
+		return formatOf(0), "", nil
 	}
 	if err != nil {
-		return 0, err
+		return 0, "", err
 	}
-	return d.FormatMajorVersion, nil
+	return d.FormatMajorVersion, d.ManifestFilename, nil
 }
 
 // FollowLevel upgrades the store to the format of the network's feature level. Like raising the

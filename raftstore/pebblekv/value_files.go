@@ -1,10 +1,12 @@
 package pebblekv
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,10 +28,12 @@ type valueFiles struct {
 	vfs.FS
 	abort   Abort
 	closing <-chan struct{} // closed when the store begins to close
+	damage  *damageReports
 }
 
-func (v valueFiles) Open(name string, options ...vfs.OpenOption) (vfs.File, error) {
-	f, err := v.FS.Open(name, options...)
+func (v valueFiles) Open(name string, options ...vfs.OpenOption) (f vfs.File, err error) {
+	defer func() { v.damage.send(name, err) }()
+	f, err = v.FS.Open(name, options...)
 	switch {
 	case !isValueFile(name):
 		return f, err
@@ -38,7 +42,7 @@ func (v valueFiles) Open(name string, options ...vfs.OpenOption) (vfs.File, erro
 	case err != nil:
 		return nil, err
 	}
-	r := &valueReader{File: f, name: name}
+	r := &valueReader{File: f, name: name, damage: v.damage}
 	if err := r.checkFooter(); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
@@ -48,8 +52,9 @@ func (v valueFiles) Open(name string, options ...vfs.OpenOption) (vfs.File, erro
 // valueReader verifies checksums. Each of Pebble's reads is either the footer or one whole block.
 type valueReader struct {
 	vfs.File
-	name string
-	size int64
+	name   string
+	size   int64
+	damage *damageReports
 }
 
 func (r *valueReader) checkFooter() error {
@@ -80,27 +85,20 @@ func (r *valueReader) ReadAt(b []byte, offset int64) (int, error) {
 		return n, err
 	}
 	if block.ValidateChecksum(block.ChecksumTypeCRC32c, b, block.Handle{Length: uint64(n - block.TrailerLen)}) != nil {
-		return 0, fmt.Errorf("%s has a wrong checksum at byte %d: %w", r.name, offset, raftstore.ErrCorrupt)
+		err := fmt.Errorf("%s has a wrong checksum at byte %d: %w", r.name, offset, raftstore.ErrCorrupt)
+		r.damage.send(r.name, err)
+		return 0, err
 	}
 	return n, nil
 }
 
 // checkValueFiles returns raftstore.ErrCorrupt if a value file is missing. Pebble checks only its tables.
 func (s *Store) checkValueFiles() error {
-	// A compaction may be running, so a live file can be absent from one of the two lists.
-	before, err := s.disk.List(s.dir)
-	if err != nil {
-		return err
+	live, err := s.liveFiles()
+	for _, path := range slices.Sorted(maps.Keys(live)) {
+		if _, missing := s.disk.Stat(path); isValueFile(path) && errors.Is(missing, fs.ErrNotExist) {
+			err = cmp.Or(err, s.ifLive(path, fmt.Errorf("%s is missing: %w", path, raftstore.ErrCorrupt)))
+		}
 	}
-	live := int(s.db.Metrics().BlobFiles.LiveCount)
-	after, err := s.disk.List(s.dir)
-	if err != nil {
-		return err
-	}
-	names := slices.DeleteFunc(append(before, after...), func(name string) bool { return !isValueFile(name) })
-	slices.Sort(names)
-	if found := len(slices.Compact(names)); found < live {
-		return fmt.Errorf("%d of %d value files (*.blob) are missing: %w", live-found, live, raftstore.ErrCorrupt)
-	}
-	return nil
+	return err
 }

@@ -170,14 +170,8 @@ func TestDamagedNodeDoesNotStopTheOthers(t *testing.T) {
 	if err := victim.Start(); err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	if err := Until(ctx, "the damaged node to stop", func() bool { return victim.PID() == 0 }); err != nil {
-		t.Fatal(err)
-	}
-	if why := lastLine(victim); !strings.Contains(why, "move "+victim.Data+" aside") {
-		t.Errorf("the damaged node says: %s", why)
-	}
 	for id, result := range want {
 		c, err := client.New(client.Options{Addresses: []string{w.Nodes[0].Address(), w.Nodes[1].Address()}})
 		if err != nil {
@@ -193,12 +187,11 @@ func TestDamagedNodeDoesNotStopTheOthers(t *testing.T) {
 		t.Errorf("the others gave %q", got)
 	}
 
-	// What the node was told to do is enough to bring it back.
-	if err := os.Rename(victim.Data, victim.Data+"-aside"); err != nil {
-		t.Fatal(err)
-	}
-	if err := victim.Start(); err != nil {
-		t.Fatal(err)
+	if err := Until(ctx, "the damaged node to repair itself", func() bool {
+		log, _ := os.ReadFile(victim.LogFile())
+		return strings.Contains(string(log), "repair_completed")
+	}); err != nil {
+		t.Fatalf("%v; it says: %s", err, lastLine(victim))
 	}
 	if err := w.WaitReady(ctx, 1); err != nil {
 		t.Error(err)

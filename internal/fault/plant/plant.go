@@ -194,6 +194,13 @@ const (
 	SecondLeaseForgotten Bug = "second-lease-forgotten" // the loss of a wide slot does not queue its second call again
 )
 
+// Bugs in the repair of damaged servers.
+const (
+	DamagedLeads          Bug = "damaged-leads"            // a damaged server keeps its leadership
+	RepairsOverlap        Bug = "repairs-overlap"          // a repair begins during another one
+	ReceiptIgnoresOldData Bug = "receipt-ignores-old-data" // a repaired server reports a purge while it has its old files
+)
+
 // Bugs in blobs.
 const (
 	SealBeforeSync     Bug = "seal-before-sync"      // a holder acknowledges a blob without syncing it

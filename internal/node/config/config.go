@@ -41,6 +41,8 @@ type Config struct {
 	// SpreadDelay is how long all servers must be up before replicas move. It is 5 minutes
 	// unless a test sets it. The delays for leaders derive from it.
 	SpreadDelay time.Duration
+	// ScrubDelay, if a test sets it, replaces the pauses before the first and between later scrubs.
+	ScrubDelay time.Duration
 	// Partitions of the network, if this node bootstraps it. The default is 2.
 	Partitions      int
 	Expect          int           // with Join: found a network only when this many are there; 0: never

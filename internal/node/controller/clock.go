@@ -85,8 +85,8 @@ func CompareClocks(ctx context.Context, boot uint64, members *membership.View) f
 
 // Unfit says why this node must not lead any group; "": it may.
 func (h *HealthMonitor) Unfit() string {
-	if why := h.trouble.Load(); why != nil {
+	if why := h.trouble.Load(); why != nil && *why != "" {
 		return *why
 	}
-	return ""
+	return h.damageTrouble()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/node/membership"
 	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
@@ -25,10 +26,15 @@ func (p *Planner) transferIfDrained(ctx context.Context, group messages.GroupID)
 	if rep == nil || works(p.Self.Node) {
 		return nil
 	}
-	unfit := p.Members.Troubled(leadsNone)
-	heirs := slices.DeleteFunc(rep.Members(), func(m raftstore.Member) bool { return !m.Voter || !works(m.Node) || unfit[m.Node] })
+	heirs := slices.DeleteFunc(FitHeirs(rep, p.Members), func(m raftstore.Member) bool { return !works(m.Node) })
 	if len(heirs) == 0 {
 		return nil
 	}
 	return rep.TransferLeadershipAmong(ctx, heirs)
+}
+
+// FitHeirs returns the voters of a group that have not announced that they must not lead.
+func FitHeirs(rep *replica.Replica, members *membership.View) []raftstore.Member {
+	unfit := members.Troubled(leadsNone)
+	return slices.DeleteFunc(rep.Members(), func(m raftstore.Member) bool { return !m.Voter || unfit[m.Node] })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/cluster/rollback"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/host"
 	"github.com/elasticcode/flow/internal/node/membership"
@@ -34,7 +35,8 @@ type HealthMonitor struct {
 	Blobs    *blobs.Service
 	Rollback *rollback.Guard
 	Disk     *DiskCondition
-	Kick     func() // wakes the loops that reconcile replicas
+	Damaged  func() bool // whether damage to this node's files is suspected or confirmed
+	Kick     func()      // wakes the loops that reconcile replicas
 	Log      *slog.Logger
 
 	trouble atomic.Pointer[string] // why this node must not lead, if there is a reason
@@ -56,7 +58,7 @@ func (h *HealthMonitor) Run(ctx context.Context) {
 			if now.DiskShort = h.heedDisk(disk); now.DiskShort != told.DiskShort {
 				host.Measure(h.Config, now, h.Boundary.Disk)
 			}
-			now.Trouble = trouble(now.DiskShort, h.heedClock(clock), h.Rollback.Trouble(), h.Blobs.Trouble())
+			now.Trouble = trouble(now.DiskShort, h.heedClock(clock), h.heedDamage(), h.Rollback.Trouble(), h.Blobs.Trouble())
 		case <-ctx.Done():
 			return
 		}
@@ -70,6 +72,23 @@ func (h *HealthMonitor) Run(ctx context.Context) {
 		}
 		told = now
 	}
+}
+
+// damageTrouble returns what the other nodes are told about damage, or "".
+func (h *HealthMonitor) damageTrouble() string {
+	if !h.Damaged() || plant.On(plant.DamagedLeads) {
+		return ""
+	}
+	return "a read has found damaged data, so " + leadsNone
+}
+
+// heedDamage is like damageTrouble, but also makes a damaged node transfer its leaderships.
+func (h *HealthMonitor) heedDamage() string {
+	trouble := h.damageTrouble()
+	if trouble != "" {
+		h.Kick()
+	}
+	return trouble
 }
 
 // movedMuch says whether the disk, the memory or the load has moved by a tenth

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/cluster/blobs"
 	"github.com/elasticcode/flow/cluster/peer"
 	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/node/membership"
 	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/node/snapshots"
@@ -48,7 +49,9 @@ type Purger struct {
 	Snapshots    *snapshots.Service
 	Disk         *DiskCondition
 	BackupStatus func(context.Context) *messages.BackupStatus
-	Log          *slog.Logger
+	// HoldsOldFiles reports whether files from before a repair remain. Their deletion must wake the model's waiters.
+	HoldsOldFiles func() bool
+	Log           *slog.Logger
 
 	restUntil time.Time
 }
@@ -111,9 +114,10 @@ func (p *Purger) purgeAndReport(ctx context.Context) error {
 		}
 		p.Log.Info("purged erased data from this server's files", "event", "purged", "took", time.Since(began).Round(time.Millisecond).String())
 	}
-	if !awaited {
+	if !awaited || p.HoldsOldFiles() && !plant.On(plant.ReceiptIgnoresOldData) {
 		return nil
 	}
+	p.Log.Info("reporting this server's purge", "event", "purge_reported")
 	return replica.Record(ctx, p.Router, &messages.RecordPurge{Node: string(p.Self.Node), Through: through})
 }
 

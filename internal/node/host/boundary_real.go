@@ -66,6 +66,11 @@ func Open(c config.Config, p *Place, logger *slog.Logger) (Boundary, error) {
 	}, nil
 }
 
+// ReadState opens the state store of a server that is not running, without changing it.
+func ReadState(p *Place) (raftstore.KV, error) {
+	return pebblekv.OpenToRead(filepath.Join(p.Path, "state"), nil)
+}
+
 // ForWorker returns the machine's network and disk for a worker node, which opens no stores.
 func ForWorker(p *Place) Boundary {
 	return Boundary{

@@ -8,13 +8,19 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/raftstore"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
 // Open opens the simulated world's twins: files on the host's disk, and
 // the network and the clock that the host keeps.
-func Open(_ config.Config, p *Place, _ *slog.Logger) (Boundary, error) {
-	kv, err := twin.OpenKV(filepath.Join(p.Path, "state"))
+func Open(c config.Config, p *Place, _ *slog.Logger) (Boundary, error) {
+	dir := filepath.Join(p.Path, "state")
+	journaled, err := twin.OpenKV(dir)
+	var kv raftstore.KV = journaled
+	if err == nil && c.ScrubDelay > 0 {
+		kv, err = twin.AddTable(journaled, dir)
+	}
 	if err != nil {
 		return Boundary{}, err
 	}
@@ -39,6 +45,9 @@ func Open(_ config.Config, p *Place, _ *slog.Logger) (Boundary, error) {
 
 // disk returns the free and the total bytes of the simulated disk.
 func disk(string) (free, total uint64) { return twin.Room() }
+
+// ReadState opens the state store of a server that is not running.
+func ReadState(p *Place) (raftstore.KV, error) { return twin.OpenKV(filepath.Join(p.Path, "state")) }
 
 // ForWorker returns the simulated network and disk for a worker node.
 func ForWorker(*Place) Boundary {

@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,10 @@ type Place struct {
 	Seat      *discovery.Seat
 	Secured   bool // the node is a worker node with a token, so its network has a secret
 	Used      bool // the node has come so far that it serves
+
+	// LostIdentity is set if a server's identity file is damaged or missing. Directory then has a
+	// temporary identity, with which the server must not open its stores.
+	LostIdentity error
 }
 
 // OpenPlace takes a place. Without a data directory of its own the node takes the
@@ -50,7 +55,7 @@ func OpenPlace(ctx context.Context, c config.Config) (p *Place, err error) {
 		}
 		who := p.Directory.Identity()
 		p.API = config.Address(c.Advertise, port)
-		if c.IsWorker() {
+		if c.IsWorker() || p.LostIdentity != nil {
 			return discovery.Entry{Node: string(who.Node), Name: who.Name, API: p.API, PID: os.Getpid()}, nil
 		}
 		if err := errors.Join(c.CreateSecret(p.Path, who.Network, runtime), c.CreateRestoredSecret(p.Path, who, runtime)); err != nil {
@@ -89,7 +94,11 @@ func (p *Place) take(c config.Config, slot int) (err error) {
 		return err
 	}
 	p.openSpace() // opening the directory writes to it
-	p.Directory, err = identity.Open(p.Path, c.Name, newName(slot))
+	if p.LostIdentity = identity.Lost(p.Path); p.LostIdentity != nil && !c.IsWorker() {
+		p.Directory, err = identity.OpenLost(p.Path, cmp.Or(c.Name, newName(slot)))
+	} else {
+		p.Directory, err = identity.Open(p.Path, c.Name, newName(slot))
+	}
 	if err != nil {
 		p.Directory = nil
 		if c.Data == "" && errors.Is(err, messages.Conflict) {

@@ -58,6 +58,20 @@ func (m *Server) CountDenials(total func() float64) {
 	}, total))
 }
 
+// ReportDamage exports the progress of the scrub, and whether damage was found.
+func (m *Server) ReportDamage(verified func() uint64, damaged func() bool) {
+	m.Registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: "flow_scrub_bytes_total", Help: "Bytes of the state and the logs that this server has read to verify their checksums.",
+	}, func() float64 { return float64(verified()) }), prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "flow_damaged", Help: "Whether this server has found damage in its files.",
+	}, func() float64 {
+		if damaged() {
+			return 1
+		}
+		return 0
+	}))
+}
+
 // groupLabel is a group in a label: "meta", or a partition's number.
 func groupLabel(group messages.GroupID) string {
 	if group == messages.Meta {

@@ -38,6 +38,7 @@ func (rp *Reporter) Info(ctx context.Context) (*messages.NetworkInfo, error) {
 	}
 	info.Unreachable = rp.Members.Unreachable(info.Nodes)
 	info.StalledDisks = StalledDisks(info.Nodes, rp.Gossip.Members())
+	info.DamagedServers = rp.Damaged(info.Nodes)
 	rp.addBlockedNodes(ctx, info)
 	info.ForeignServers = rp.Foreign()
 	info.Backup = rp.BackupStatus(ctx)

@@ -34,6 +34,7 @@ type Reporter struct {
 	Peers        *peer.Transport
 	Router       *cluster.Router
 	BackupStatus func(context.Context) *messages.BackupStatus
+	Damaged      func(nodes []*messages.Object) []*messages.DamagedServer
 	Query        func(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error) // reads a local replica
 	Foreign      func() []*messages.ForeignServer
 	Removed      func(messages.NodeID) bool

@@ -46,6 +46,7 @@ import (
 //	m/view/ id                     the index(8) of the last entry that changed only this node's view
 //	m/backup                       the status of the continuous backup, if there is one
 //	m/erasure/ …                   see erasure.go
+//	m/repair/ name                 the latest repair of a server, as a BeginRepair
 //	m/clock                        the index(8) of the last entry that was ahead of the wall clock, and by how much(8)
 //	m/s/ name                      a stored repository
 //	m/u/ name / hash               a commit of a stored repository

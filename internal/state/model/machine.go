@@ -117,6 +117,10 @@ func (c *change) handler(m proto.Message) (handle func() *messages.Error, known 
 		return func() *messages.Error { c.nodeLinks(m); return nil }, true
 	case *messages.NodeRemove:
 		return func() *messages.Error { return c.nodeRemove("remove node", m.Node) }, true
+	case *messages.BeginRepair:
+		return func() *messages.Error { return c.beginRepair(m) }, true
+	case *messages.EndRepair:
+		return func() *messages.Error { c.endRepair(m.Node); return nil }, true
 	case *messages.Rebalance:
 		return func() *messages.Error { c.place(); return nil }, true
 	case *messages.Create:

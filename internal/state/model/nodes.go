@@ -71,12 +71,18 @@ func (c *change) nodeUp(m *messages.NodeUp) *messages.Error {
 		}
 	}
 	inherited := "" // the scheduler of the node whose place it takes
+	drained := false
 	if other := named(c, messages.Kind_KIND_NODE, info.Name); other != nil && other.Id != info.Id {
 		if other.Status == Up {
 			return messages.Errorf(messages.Conflict, op, info.Name, "the name is taken by node %s, which is up", other.Id).
 				WithHint("use a different --name; to replace that node, wait until it is marked down and try again")
 		}
-		c.forget(other)
+		if isSuccessor(c, other, info.Id) {
+			drained = !other.Enabled
+			c.forgetRepaired(other)
+		} else {
+			c.forget(other)
+		}
 		if other.GetNode().JoinToken == "" {
 			inherited = other.GetNode().Scheduler
 		}
@@ -85,6 +91,10 @@ func (c *change) nodeUp(m *messages.NodeUp) *messages.Error {
 	if node := c.reply.Object; known == nil && inherited != "" && inherited != node.GetNode().Scheduler {
 		node.GetNode().Scheduler = inherited
 		c.save(node)
+	}
+	if drained {
+		c.reply.Object.Enabled = false
+		c.save(c.reply.Object)
 	}
 	if m.Unreachable != "" && c.isWorker(info) {
 		return c.nodeDown(&messages.NodeDown{Node: info.Id, Boot: info.Boot, Reason: m.Unreachable})
@@ -230,6 +240,13 @@ func (c *change) nodeRemove(op, name string) *messages.Error {
 // number of voters stays odd and none is given up before its successor has the
 // data (placement.NextReplicas sees to that).
 func (c *change) forget(node *messages.Object) {
+	c.unlist(node)
+	c.forgetPurges(node)
+	c.endRepair(node.Id)
+}
+
+// unlist removes a node's objects, and its replicas that do not vote.
+func (c *change) unlist(node *messages.Object) {
 	c.vacate(node)
 	c.removeReferring(reference{messages.Kind_KIND_NODE, node.Id}, messages.Kind_KIND_AGENT)
 	c.remove(node)
@@ -240,7 +257,6 @@ func (c *change) forget(node *messages.Object) {
 		}
 	}
 	c.replaceFounder(node.Id)
-	c.forgetPurges(node)
 }
 
 // vacate removes what ran on a node, and returns the removed deployments. The caller places their

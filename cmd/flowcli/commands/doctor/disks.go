@@ -79,3 +79,22 @@ func largestSockets(usage *messages.BlobUsage, minBytes int64) (sockets, fix str
 	}
 	return strings.Join(parts, ", "), fix
 }
+
+// examineDamage reports the servers that need a repair.
+func examineDamage(info *messages.NetworkInfo) (findings []Finding) {
+	for _, d := range info.DamagedServers {
+		f := Finding{"node " + d.Name, Fail, "damaged, but still voting: " + d.Reason, "wait for the automatic repair"}
+		if d.Parked {
+			f.Details = "parked: " + d.Reason
+		}
+		if d.Obstacle != "" {
+			f.Details, f.Fix = f.Details+"; not repaired automatically: "+d.Obstacle, d.Advice
+		}
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+func isDamaged(info *messages.NetworkInfo, name string) bool {
+	return slices.ContainsFunc(info.DamagedServers, func(d *messages.DamagedServer) bool { return d.Name == name })
+}

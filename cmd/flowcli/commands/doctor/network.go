@@ -29,7 +29,7 @@ func examineNetwork(say view.Wording, info *messages.NetworkInfo, now time.Time)
 		}
 		findings = append(findings, Finding{what, how, details, fix})
 	}
-	findings = append(examineForeignServers(info), examineDisks(info)...) // first, because they cause other findings
+	findings = slices.Concat(examineForeignServers(info), examineDamage(info), examineDisks(info)) // first, because they cause other findings
 	for _, g := range info.Groups {
 		if g.Problem != "" {
 			findings = append(findings, Finding{view.GroupName(g.Group), Fail, g.Problem, say("restart the missing nodes; if they are permanently lost, see flow-node recover --help", "bring the missing nodes back; for those that are lost for good: flow-node recover --help")})
@@ -49,7 +49,7 @@ func examineNetwork(say view.Wording, info *messages.NetworkInfo, now time.Time)
 	links := examineLinks(info)
 	findings = append(findings, links...)
 	for _, o := range info.Nodes {
-		if !slices.Contains(info.Unreachable, o.Name) && !slices.Contains(info.StalledDisks, o.Name) { // an unreachable node's last report is stale
+		if !slices.Contains(info.Unreachable, o.Name) && !slices.Contains(info.StalledDisks, o.Name) && !isDamaged(info, o.Name) { // an unreachable node's last report is stale
 			cut := slices.ContainsFunc(links, func(f Finding) bool { return f.What == "node "+o.Name })
 			findings = append(findings, slices.DeleteFunc(examineNode(say, o), func(f Finding) bool { return cut && f.State == OK })...)
 		}

@@ -1,0 +1,193 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/elasticcode/flow/cluster/trust"
+	"github.com/elasticcode/flow/internal/node/controller"
+	"github.com/elasticcode/flow/internal/node/repair"
+	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/node/shutdown"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
+)
+
+// restartError is a shutdown.ErrRestart with its own text.
+type restartError string
+
+func (e restartError) Error() string        { return string(e) }
+func (e restartError) Is(target error) bool { return target == shutdown.ErrRestart }
+
+const errRepairing restartError = "the server restarts to repair itself"
+
+// checkDirectory continues a repair, and returns an error if the stores must not be opened.
+func (n *Node) checkDirectory() (err error) {
+	dir := n.place.Path
+	if n.plan, err = repair.ReadPlan(dir); err != nil {
+		return err
+	}
+	if n.plan != nil && !n.plan.Applied {
+		if err := n.plan.Apply(dir, n.place.Directory, n.config.SecretPath(dir)); err != nil {
+			return fmt.Errorf("cannot move the old files aside: %w; the repair continues at the next start", err)
+		}
+		return errRepairing
+	}
+	if n.place.LostIdentity != nil {
+		return &repair.Condition{Cause: repair.LostIdentity, Reason: n.place.LostIdentity.Error()}
+	}
+	if n.config.Restored {
+		return repair.Unpark(dir)
+	}
+	return repair.Parked(dir)
+}
+
+// lostSecret returns a condition if this server had the network secret, and its file is damaged or missing.
+// readErr is the error of reading that file.
+func (n *Node) lostSecret(readErr error) error {
+	path := n.config.SecretPath(n.place.Path)
+	switch {
+	case n.self.Network() == "":
+		return nil
+	case errors.Is(readErr, messages.Invalid):
+		return &repair.Condition{Cause: repair.LostSecret, Reason: path + " is damaged"}
+	case errors.Is(readErr, os.ErrNotExist) && n.hadAnySecret():
+		return &repair.Condition{Cause: repair.LostSecret, Reason: path + " is missing"}
+	}
+	return nil
+}
+
+// hadAnySecret reports whether this server has used a network secret with other servers.
+func (n *Node) hadAnySecret() bool {
+	_, err := os.Stat(n.dataFile("authority.pem"))
+	return err == nil && len(n.place.Directory.Peers()) > 0
+}
+
+// warnOfChangedSecret names the secret's file if it has changed since the last start. The file has no
+// checksum, and an operator may have replaced it on purpose.
+func (n *Node) warnOfChangedSecret(authority *trust.Authority) {
+	if before, err := os.ReadFile(n.dataFile("authority.pem")); err == nil && n.plan == nil && n.hadAnySecret() && !authority.Matches(before) {
+		n.log.Warn("the network secret has changed since the last start; if the other servers reject this one, the file is damaged",
+			"path", n.config.SecretPath(n.place.Path), "remedy", repair.Command(n.place.Path, "INVITE"))
+	}
+}
+
+// storedModel reads the model from the state store, which may be behind the log.
+func storedModel[T any](store raftstore.KV, read func(kv.View) T) (out T, err error) {
+	snapshot := store.Snapshot()
+	defer snapshot.Close()
+	err = raftstore.Readable(func() error { out = read(raftstore.StateOf(snapshot, messages.Meta)); return nil })
+	return out, err
+}
+
+// openRepair creates the scrubber and the service for other servers' repairs. The store must be open.
+func (n *Node) openRepair() {
+	if store, ok := n.boundary.KV.(raftstore.Watched); ok {
+		store.OnDamage(n.damage.Suspect)
+	}
+	n.scrubber = &repair.Scrubber{Monitor: n.damage, Files: n.store.Files, Opened: n.allOpen, Delay: n.config.ScrubDelay, Log: n.log}
+	n.metrics.ReportDamage(n.scrubber.Verified, n.damage.Suspected)
+	n.health = &repair.HealthService{Model: n.model, Monitor: n.damage, Unsafe: n.mayLackEntries, Probe: n.stalls.ServeProbe}
+	n.peers.Handle(repair.KindHealth, n.health.Serve)
+}
+
+// allOpen reports whether all replicas on the disk are open.
+func (n *Node) allOpen() bool {
+	stored, err := n.store.Groups()
+	return err == nil && len(n.replicas.All()) >= len(stored)
+}
+
+// mayLackEntries returns why this server's logs may lack entries that it has acknowledged, or "".
+func (n *Node) mayLackEntries() string {
+	if n.rollback.Trouble() != "" {
+		return "has a disk that was rolled back"
+	}
+	for _, rep := range n.replicas.All() {
+		if rep.InDoubt() {
+			return "doubts the end of its log"
+		}
+	}
+	return ""
+}
+
+// repairLoop restarts the running server once its repair is planned.
+type repairLoop struct{ node *Node }
+
+func (l repairLoop) Run(ctx context.Context) {
+	n := l.node
+	finisher := &repair.Finisher{Dir: n.place.Path, Plan: n.plan, Self: n.self, Monitor: n.damage, Model: n.model,
+		Replicas: n.replicas, Router: n.router, Log: n.log}
+	r := n.newRepairer(n.boundary)
+	r.Condition, r.Settle, r.Addresses = n.damage.Condition, finisher.Settle, n.members.Seeds
+	r.Secret = func() (*trust.Secret, error) {
+		if n.identity == nil {
+			return nil, nil
+		}
+		return n.identity.Authority().Secret(), nil
+	}
+	if r.Run(ctx) {
+		n.fail(errRepairing)
+	}
+}
+
+// fitConfiguration is a replica that transfers its leadership only to servers that may lead. Otherwise,
+// two damaged servers would pass it back and forth.
+type fitConfiguration struct {
+	*replica.Replica
+	node *Node
+}
+
+func (c fitConfiguration) TransferLeadership(ctx context.Context) error {
+	if !c.node.damage.Suspected() {
+		return c.Replica.TransferLeadership(ctx)
+	}
+	return c.TransferLeadershipAmong(ctx, controller.FitHeirs(c.Replica, c.node.members))
+}
+
+// afterStop handles the error with which the server has stopped. If that is damage, the server starts
+// again to confirm it, and then parks. A server without peers exits instead.
+func (n *Node) afterStop(ctx context.Context, err error) error {
+	c := repair.ConditionOf(err)
+	if c == nil || errors.Is(err, shutdown.ErrRestart) {
+		return err
+	}
+	dir := n.place.Path
+	if c.Cause != repair.Foreign && len(n.place.Directory.Peers()) == 0 && !repair.Requested(dir) {
+		return fmt.Errorf("%w. To recover a single node, move %s aside and restore a backup with `flow-node restore`. If the node belongs to a cluster, run `%s`, and start it again",
+			err, dir, repair.Command(dir, "INVITE"))
+	}
+	if n.stuck || ctx.Err() != nil {
+		if c.Cause == repair.Damaged {
+			n.damage.Retry(c) // the next start is the second read
+		}
+		return fmt.Errorf("%w. To recover, start the node again; it then repairs itself, or logs what to do", err)
+	}
+	if c.Cause == repair.Damaged && n.damage.Retry(c) {
+		n.log.Error("found damaged data; restarting to read it again", "event", "damage_suspected", "error", c.Reason)
+		return restartError("the server restarts after it found damage: " + c.Reason)
+	}
+	return n.runParked(ctx, c)
+}
+
+// park stops the server because its data belongs to the wrong network. It stays parked, also after a
+// restart, until `flow-node repair` or --restored.
+func (n *Node) park(reason string) {
+	if err := repair.Park(n.place.Path, reason); err != nil {
+		n.log.Warn("cannot record that this server is parked", "error", err)
+	}
+	n.fail(&repair.Condition{Cause: repair.Foreign, Reason: reason})
+}
+
+// keepsName reports whether the server must have its name, although none was specified. The name is
+// how it replaces its predecessor.
+func (n *Node) keepsName() bool { return n.plan != nil && n.plan.Old != "" }
+
+// storedNetwork returns the ID of the network whose model is in a state store, or "".
+func storedNetwork(store raftstore.KV) string {
+	id, _ := storedModel(store, func(v kv.View) string { id, _, _ := model.Network(v); return id })
+	return id
+}

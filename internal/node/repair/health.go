@@ -1,0 +1,103 @@
+package repair
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"github.com/elasticcode/flow/cluster"
+	"github.com/elasticcode/flow/internal/node/replica"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/messages"
+)
+
+// KindHealth asks whether a server can stand in for the sender. The request is a report, and the
+// response is a health.
+const KindHealth = cluster.FirstFreeKind + 30
+
+// reportLifetime is how long a server shows a report that is not repeated.
+const reportLifetime = time.Minute
+
+// report tells the other servers why one needs a repair. A parked server takes no part in gossip, so
+// they would only know that it is down.
+type report struct {
+	Node                           messages.NodeID
+	Boot                           uint64
+	Name, Reason, Obstacle, Advice string
+	Parked                         bool
+}
+
+// health is a server's view of itself.
+type health struct {
+	Unsafe  string // why its vote must not be relied on, or ""
+	Damaged bool
+	Slow    bool // it has failed the disk probe
+
+	Level uint32                     // of the network; 0 in the response of an earlier release
+	Names map[messages.NodeID]string // of all servers
+}
+
+// HealthService responds to the servers that consider a repair, and stores their reports.
+type HealthService struct {
+	Model   *replica.Model
+	Monitor *Monitor
+	Unsafe  func() string // why this server's logs may lack entries that it has acknowledged, or ""
+	Probe   func(context.Context, messages.NodeID, []byte) ([]byte, error)
+
+	mu      sync.Mutex
+	reports map[string]receivedReport // by name
+}
+
+type receivedReport struct {
+	report
+	at time.Time
+}
+
+// Serve handles KindHealth.
+func (s *HealthService) Serve(ctx context.Context, from messages.NodeID, body []byte) ([]byte, error) {
+	var r report
+	if err := json.Unmarshal(body, &r); err != nil {
+		return nil, messages.Errorf(messages.Invalid, "read the damage report of node", string(from), "%v", err)
+	}
+	h := health{Unsafe: s.Unsafe(), Damaged: s.Monitor.Suspected(), Names: map[messages.NodeID]string{}}
+	_, err := replica.Read(s.Model, func(v kv.View) any {
+		h.Level = model.FeatureLevel(v)
+		for _, o := range model.Servers(v) {
+			if h.Names[messages.NodeID(o.Id)] = o.Name; o.Name == r.Name && r.Reason != "" {
+				s.store(r)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	_, err = s.Probe(ctx, from, nil)
+	h.Slow = err != nil
+	return json.Marshal(h)
+}
+
+func (s *HealthService) store(r report) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.reports == nil {
+		s.reports = map[string]receivedReport{}
+	}
+	s.reports[r.Name] = receivedReport{r, time.Now()}
+}
+
+// Damaged returns the recent reports of the given nodes, except those that have come up again since.
+func (s *HealthService) Damaged(nodes []*messages.Object) (damaged []*messages.DamagedServer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, o := range nodes {
+		r, ok := s.reports[o.Name]
+		replaced := o.Status == model.Up && (o.Id != string(r.Node) || o.GetNode().GetBoot() > r.Boot)
+		if ok && !replaced && time.Since(r.at) < reportLifetime {
+			damaged = append(damaged, &messages.DamagedServer{Name: r.Name, Reason: r.Reason, Parked: r.Parked, Obstacle: r.Obstacle, Advice: r.Advice})
+		}
+	}
+	return damaged
+}

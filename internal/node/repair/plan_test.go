@@ -1,0 +1,62 @@
+package repair
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/elasticcode/flow/cluster/identity"
+	"github.com/elasticcode/flow/cluster/trust"
+)
+
+func TestApplyMovesOnlyWhatBelongsToTheOldServer(t *testing.T) {
+	for name, c := range map[string]struct {
+		plan         Plan
+		moved, stays []string
+	}{
+		"damaged":  {Plan{}, []string{"state", "groups", "met"}, []string{"blobs", "secret-keys", "node.yaml"}},
+		"foreign":  {Plan{Foreign: true}, []string{"state", "groups", "met", "blobs", "secret-keys"}, []string{"node.yaml"}},
+		"no space": {Plan{Discard: true}, nil, []string{"blobs", "secret-keys", "node.yaml"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, secret := t.TempDir(), trust.NewSecret()
+			secretPath := filepath.Join(dir, trust.SecretFile)
+			d, err := identity.Open(dir, "a", "")
+			for _, name := range []string{"state", "groups", "met", "blobs", "secret-keys", "node.yaml"} {
+				err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+			}
+			if err := errors.Join(err, trust.NewSecret().Replace(secretPath), Park(dir, "test")); err != nil {
+				t.Fatal(err)
+			}
+			defer d.Close()
+			c.plan.Successor, c.plan.Name, c.plan.Network, c.plan.Secret = "new", "a", "net", secret.Bytes()
+			for range 2 { // a crash can make it repeat
+				plan := c.plan
+				if err := plan.Apply(dir, d, secretPath); err != nil {
+					t.Fatal(err)
+				}
+			}
+			for _, name := range c.moved {
+				if exists(dir, name) || !exists(c.plan.OldFiles(dir), name) {
+					t.Errorf("%s was not moved", name)
+				}
+			}
+			for _, name := range c.stays {
+				if !exists(dir, name) {
+					t.Errorf("%s is gone", name)
+				}
+			}
+			if holds := HoldsOldFiles(dir); holds != (name == "damaged") || exists(dir, "state") || Parked(dir) != nil {
+				t.Errorf("HoldsOldFiles is %t, and Parked %v", holds, Parked(dir))
+			}
+			who, _ := identity.Read(dir)
+			stored, _ := trust.ReadFile(secretPath)
+			plan, _ := ReadPlan(dir)
+			if who.Node != "new" || who.Network != "net" || !bytes.Equal(stored.Bytes(), secret.Bytes()) || !plan.Applied || plan.Secret != nil {
+				t.Errorf("the identity is %+v, and the plan %+v", who, plan)
+			}
+		})
+	}
+}

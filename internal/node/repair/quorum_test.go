@@ -1,0 +1,44 @@
+package repair
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/elasticcode/flow/cluster"
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestProof(t *testing.T) {
+	// Each word is a group, and each letter a member. Server a asks.
+	healths := map[messages.NodeID]health{"a": {}, "h": {}, "i": {}, "j": {}, "n": {}, "l": {},
+		"d": {Damaged: true}, "e": {Damaged: true}, "s": {Slow: true}, "r": {Unsafe: "was rolled back"}}
+	for _, c := range []struct {
+		groups   string
+		want     proof
+		problems string
+	}{
+		{"ahi", healthyQuorum, ""},
+		{"ahijx ahi", healthyQuorum, ""},
+		{"ahijx ahx", noQuorum, "x does not respond"},
+		{"ahd", weakQuorum, "d is damaged too"},
+		{"ahs", weakQuorum, "s has a slow disk"},
+		{"ade", noQuorum, "d is damaged too, e is damaged too"},
+		{"ahr ahd", noQuorum, "d is damaged too, r was rolled back"},
+		{"ahl", noQuorum, "l has not caught up"},
+		{"ahnx", noQuorum, "x does not respond"},
+		{"ahix", noQuorum, "x does not respond"},
+		{"an", noQuorum, "too few other servers have a vote"},
+	} {
+		var groups [][]cluster.Server
+		for group := range strings.FieldsSeq(c.groups) {
+			var members []cluster.Server
+			for _, id := range group {
+				members = append(members, cluster.Server{Node: messages.NodeID(id), Voter: id != 'n', CaughtUp: id != 'l'})
+			}
+			groups = append(groups, members)
+		}
+		if got, problems := (survey{health: healths}).prove("a", groups); got != c.want || problems != c.problems {
+			t.Errorf("%s: got %d (%s), want %d (%s)", c.groups, got, problems, c.want, c.problems)
+		}
+	}
+}

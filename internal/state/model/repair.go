@@ -1,0 +1,126 @@
+package model
+
+import (
+	"slices"
+	"time"
+
+	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
+
+// repairs is followed by a server's name. These keys exist from LevelRepair on.
+const repairs = "m/repair/"
+
+// repairPause is the shortest time between two automatic repairs of one server. A disk that damages
+// data more often needs a person.
+const repairPause = 24 * time.Hour
+
+// storedRepair is the latest repair of a name. It is running as long as Node is set.
+type storedRepair struct {
+	*messages.BeginRepair
+	name string
+}
+
+func storedRepairs(view kv.View) (all []storedRepair) {
+	for key := range view.Scan([]byte(repairs), kv.PrefixEnd([]byte(repairs))) {
+		all = append(all, storedRepair{decodeAt(view, key, new(messages.BeginRepair)), string(key[len(repairs):])})
+	}
+	return all
+}
+
+func (r storedRepair) involves(node string) bool {
+	return r.Node != "" && (r.Node == node || r.Successor == node)
+}
+
+// Repairing reports whether a node is the old or the new ID of a running repair.
+func Repairing(view kv.View, node messages.NodeID) bool {
+	return slices.ContainsFunc(storedRepairs(view), func(r storedRepair) bool { return r.involves(string(node)) })
+}
+
+// Replacing reports whether a removed server still has a vote that another server will take.
+func Replacing(view kv.View) bool {
+	servers := Servers(view)
+	for _, g := range Groups(view) {
+		voters, known := 0, 0
+		for _, r := range g.Replicas {
+			if !r.Voter {
+				continue
+			}
+			if voters++; slices.ContainsFunc(servers, func(o *messages.Object) bool { return o.Id == r.Node }) {
+				known++
+			}
+		}
+		if known < voters && known < len(servers) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *change) beginRepair(m *messages.BeginRepair) *messages.Error {
+	const op = "repair server"
+	if level := FeatureLevel(c); level < messages.LevelRepair {
+		return messages.Errorf(messages.Invalid, op, m.Node, "the network is at feature level %d, but repairs need level %d", level, messages.LevelRepair)
+	}
+	node := load(c, messages.Kind_KIND_NODE, m.Node)
+	if node == nil || node.IsWorkerNode() {
+		return messages.Errorf(messages.NotFound, op, m.Node, "the server was removed or replaced")
+	}
+	if !validID(m.Successor) || load(c, messages.Kind_KIND_NODE, m.Successor) != nil {
+		return messages.Errorf(messages.Invalid, op, node.Name, "invalid new node ID %q", m.Successor)
+	}
+	if obstacle := c.repairObstacle(node); obstacle != "" && !m.Manual {
+		return messages.Errorf(messages.Conflict, op, node.Name, "%s", obstacle)
+	}
+	for _, r := range storedRepairs(c) {
+		if r.Node == "" && c.now-r.At >= repairPause.Microseconds() {
+			c.Delete([]byte(repairs + r.name))
+		}
+	}
+	c.Set([]byte(repairs+node.Name), encode(&messages.BeginRepair{Node: m.Node, Successor: m.Successor, Manual: m.Manual, At: c.now}))
+	return nil
+}
+
+// repairObstacle returns why a server must not be repaired automatically now, or "".
+func (c *change) repairObstacle(node *messages.Object) string {
+	overlap := plant.On(plant.RepairsOverlap)
+	for _, r := range storedRepairs(c) {
+		switch {
+		case r.Node == node.Id: // the server repeats its command, for example after a crash
+		case r.name == node.Name && c.now-r.At < repairPause.Microseconds():
+			return "the server was already repaired within the last day, so its disk may be failing"
+		case r.Node != "" && !overlap:
+			return "server " + r.name + " is being repaired"
+		}
+	}
+	switch {
+	case node.RequestedStatus == Down:
+		return "the server is leaving the network"
+	case Replacing(c) && !overlap:
+		return "another server is being replaced"
+	}
+	return ""
+}
+
+func (c *change) endRepair(node string) {
+	for _, r := range storedRepairs(c) {
+		if r.involves(node) {
+			c.Set([]byte(repairs+r.name), encode(&messages.BeginRepair{At: r.At}))
+		}
+	}
+}
+
+// isSuccessor reports whether a new ID belongs to the running repair of a server.
+func isSuccessor(view kv.View, old *messages.Object, id string) bool {
+	r := decodeAt(view, []byte(repairs+old.Name), new(messages.BeginRepair))
+	return r.Node == old.Id && r.Successor == id
+}
+
+// forgetRepaired is forget for a server whose successor has its old files. No purge completes, because
+// the erasures now wait for the successor, which has reported none yet.
+func (c *change) forgetRepaired(node *messages.Object) {
+	c.unlist(node)
+	c.Delete(path(purgedThrough, node.Id))
+	c.Delete(path(gainedReplica, node.Id))
+}

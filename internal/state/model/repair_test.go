@@ -1,0 +1,82 @@
+package model
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+// repairWorld returns a network of the servers a, b and c.
+func repairWorld(t *testing.T, level uint32) *world {
+	w := upgradedTo(t, level)
+	w.do(supporting("b", 1, messages.FeatureLevel))
+	w.do(supporting("c", 1, messages.FeatureLevel))
+	return w
+}
+
+// rejoin lets a server come back under a new ID.
+func (w *world) rejoin(name, id string) {
+	old := w.get(messages.Kind_KIND_NODE, name)
+	w.do(&messages.NodeDown{Node: old.Id, Boot: old.GetNode().Boot})
+	up := supporting(name, 1, messages.FeatureLevel)
+	up.Node.Id = id
+	w.do(up)
+}
+
+func TestRepairsNeedTheirFeatureLevel(t *testing.T) {
+	repairWorld(t, messages.LevelRepair-1).refused(&messages.BeginRepair{Node: "node-b", Successor: "b2", Manual: true}, messages.Invalid, "need level 13")
+}
+
+func TestAutomaticRepairsRunOneAtATimeAndOnceADay(t *testing.T) {
+	w := repairWorld(t, messages.LevelRepair)
+	b, c := &messages.BeginRepair{Node: "node-b", Successor: "b2"}, &messages.BeginRepair{Node: "node-c", Successor: "c2"}
+	w.do(b)
+	w.do(b) // after a crash
+	w.refused(c, messages.Conflict, "server b is being repaired")
+	w.rejoin("b", "b2")
+	w.refused(c, messages.Conflict, "server b is being repaired")
+	w.do(&messages.EndRepair{Node: "node-c"})
+	if !Repairing(w.state, "b2") || Repairing(w.state, "node-c") {
+		t.Fatal("another server has ended the repair of b")
+	}
+	w.do(&messages.EndRepair{Node: "b2"})
+
+	again := &messages.BeginRepair{Node: "b2", Successor: "b3"}
+	w.refused(again, messages.Conflict, "within the last day")
+	w.refused(b, messages.NotFound, "removed or replaced")
+	w.do(c)
+	w.do(&messages.NodeDown{Node: "node-c", Boot: 1})
+	w.do(&messages.NodeRemove{Node: "c"}) // ends its repair
+	w.now += repairPause.Microseconds()
+	w.do(again)
+	w.do(&messages.BeginRepair{Node: "node-a", Successor: "a2", Manual: true})
+}
+
+func TestNoAutomaticRepairBeginsDuringAReplacement(t *testing.T) {
+	w := repairWorld(t, messages.LevelRepair)
+	w.rejoin("a", "a2") // the old ID still has the votes
+	w.refused(&messages.BeginRepair{Node: "node-b", Successor: "b2"}, messages.Conflict, "being replaced")
+}
+
+func TestOnlyTheSuccessorInheritsUnfinishedPurges(t *testing.T) {
+	for id, removed := range map[string][]string{"b2": nil, "another-machine": {"b"}} {
+		w := repairWorld(t, messages.LevelRepair)
+		w.erase()
+		w.do(w.purgeOf("a"))
+		w.do(w.purgeOf("c"))
+		w.do(&messages.BeginRepair{Node: "node-b", Successor: "b2"})
+		w.rejoin("b", id)
+		if removed == nil {
+			w.wantReceipt(messages.ErasureState_ERASURE_PURGING, "b")
+			due, _ := PurgeDue(w.state, "b2")
+			w.do(&messages.RecordPurge{Node: id, Through: due.Through})
+		}
+		if e := w.wantReceipt(messages.ErasureState_ERASURE_PURGED); !slices.Equal(e.Removed, removed) {
+			t.Errorf("after %s joined, the receipt is %v", id, e)
+		}
+		if got := Repairing(w.state, "b2"); got != (removed == nil) {
+			t.Errorf("after %s joined, Repairing is %t", id, got)
+		}
+	}
+}
