@@ -2,10 +2,13 @@ package worker
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/elasticcode/flow/messages"
@@ -271,4 +274,120 @@ func TestCallThatCrashesAloneKeepsItsLog(t *testing.T) {
 	if e := a.exited(); e.Spared || string(e.Log) != a.path+"\n" {
 		t.Errorf("the call ended with %+v", e)
 	}
+}
+
+func TestThreadsUseStoredMapsAndBlobs(t *testing.T) {
+	l := newTestPool(t, module(t, `
+from elasticcode import StoredMap, actor
+@actor
+class Board:
+    scores: StoredMap[str, int]
+    def double(self): self.scores["ada"] *= 2
+def extend(d):
+    with open(d.path / "b", "w") as new, open(d.path / "a") as old: new.write(old.read() * 100_000)
+    return d
+`)).join()
+	w := methodWork("maps", "Board.double", "main")
+	w.State, w.Maps = []byte("{}"), []*messages.MapInfo{{Name: "scores", Entries: 1}}
+	w.ReadMap = func(_ string, _ *messages.MapRange, respond func(*messages.MapPage, error)) {
+		respond(&messages.MapPage{Entries: []*messages.MapEntry{{Key: `"ada"`, Value: "21"}}}, nil)
+	}
+	if d := l.execute(w); len(d.Changes.GetMaps()) != 1 || d.Changes.Maps[0].Entries[0].Value != "42" {
+		t.Errorf("the method ended with %v and %v", d.Changes, d.Failure)
+	}
+
+	blobs := newNodeBlobs(t, nil)
+	input := blobs.put(t, "data")
+	w = work("blobs", "extend")
+	w = work("blobs", "extend", fmt.Sprintf(`{"$flow.dir":{"a":%s}}`, messages.ExportBlobs(messages.Blob{Hash: input.Hash, Size: input.Size, Name: "a"}.Stored(), w.Call)))
+	w.Blobs, w.Inputs = blobs, []messages.Reference{input}
+	if d := l.execute(w); len(d.NewBlobs) != 1 {
+		t.Errorf("the task ended with %s and %v", d.Result, d.Failure)
+	}
+}
+
+// An async hook needs the event loop to which its connections are bound, and Django's needs the call's thread.
+func TestHooksEncloseCallsInThreads(t *testing.T) {
+	env := module(t, `
+import asyncio, threading
+from elasticcode import around_call, durable, on_start, step
+def where(): return threading.current_thread().name
+@on_start
+async def connect():
+    global LOOP
+    LOOP = asyncio.get_running_loop()
+@around_call
+def plain(call):
+    print(where())
+    yield
+@around_call
+async def waits(call):
+    yield
+    print(asyncio.get_running_loop() is LOOP)
+def task(): print(where())
+@durable
+async def parent(): await step("step", lambda: print(where()))
+`)
+	env.Edition = 1
+	l := newTestPool(t, env).join()
+	_, step := stepWork(l, "parent", "parent")
+	for _, w := range []Work{work("task", "task"), step} {
+		if d := l.execute(w); string(d.Log) != "flow-call\nflow-call\nTrue\n" {
+			t.Errorf("%s printed %q, and failed with %v", w.Function, d.Log, d.Failure)
+		}
+	}
+}
+
+func TestWaitForAnotherCallCanBeCancelledAndRequestsAreRefused(t *testing.T) {
+	var requests atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		requests.Add(1)
+		fmt.Fprint(w, "{}")
+	}))
+	defer server.Close()
+	p := newTestPool(t, module(t, pythonKinds+`
+from elasticcode import connect
+from elasticcode._background._mux import Mux, Signal
+def asks(address, path):
+    try:
+        Mux()._block_lending(Signal(), None)
+    finally:
+        connect(address).ask("Objects/List", {})
+        wait(path)
+        connect(address).ask("Objects/List", {})
+`))
+	a := p.action("asks", "")
+	a.lane = p.join()
+	p.join().begin(work("other", "wait", strconv.Quote(filepath.Join(p.dir, "other"))))
+	a.begin(work("asks", "asks", strconv.Quote(server.URL), strconv.Quote(a.path)))
+	next[Lends](a.lane)
+	a.Terminate(limit)
+	next[Wants](a.lane)
+	waitForFile(t, a.path+".running")
+	a.becomeOverdue()
+	eventually(t, "the runner knows that", func() bool {
+		a.loops.mu.Lock()
+		defer a.loops.mu.Unlock()
+		return a.on.responses > 0
+	})
+	a.finish()
+	if next[*Done](a.lane); requests.Load() != 1 {
+		t.Errorf("the call sent %d requests, want only the one during its grace period", requests.Load())
+	}
+}
+
+// The awaited call needs a process, even if the pool has reached its limit.
+func TestBlockedProcessDoesNotCountTowardTheLimit(t *testing.T) {
+	p := newTestPool(t, module(t, pythonKinds+`
+from elasticcode import _worker
+async def blocks(path):
+    with _worker.lent_cpu(blocks=True): wait(path)
+def frees(path): open(path, "w").close()
+`))
+	l, path := p.join(), strconv.Quote(filepath.Join(p.dir, "gate"))
+	l.begin(work("blocks", "blocks", path))
+	next[Lends](l)
+	p.join().execute(work("frees", "frees", path))
+	next[Wants](l)
+	next[*Done](l)
 }
