@@ -46,6 +46,8 @@ type Workers struct {
 	templates *worker.Launcher
 	// ownProgram is set on an external node with a Go program.
 	ownProgram bool
+
+	pools *equipments
 }
 
 // Shared implements agent.SharingWorkers.
@@ -83,16 +85,16 @@ func (w Workers) equip(ctx context.Context, env *messages.Environment) (end func
 }
 
 func newWorkers(start startWorker) Workers {
-	return Workers{start: start, logger: slog.New(slog.DiscardHandler), Alive: new(atomic.Int64), AnnounceShutdown: func(time.Time) {}}
+	return Workers{start: start, logger: slog.New(slog.DiscardHandler), Alive: new(atomic.Int64), AnnounceShutdown: func(time.Time) {},
+		pools: &equipments{byCode: map[string]*equipment{}}}
 }
 
 func (w Workers) Start(ctx context.Context, env messages.Environment, events func(...agent.Event)) (agent.Worker, error) {
-	end, err := w.equip(ctx, &env)
+	masked, end, err := w.equipShared(ctx, &env)
 	if err != nil {
 		return nil, err
 	}
 	env.LogMarks = w.Level != nil && w.Level() >= messages.LevelLogMarks
-	masked := maskOf(env.Variables, env.Files)
 	processes := int64(1)
 	if env.Sharing != nil && env.Sharing.Processes > 0 { // the agent counts those
 		processes = 0

@@ -1,0 +1,36 @@
+package runner
+
+import (
+	"context"
+	"testing"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+func TestWorkersOfOnePoolShareTheirSecretsAndToken(t *testing.T) {
+	w, issued, valid := newWorkers(nil), 0, 0
+	w.Variables = func(context.Context, []string) (map[string]string, error) { return map[string]string{}, nil }
+	w.Token = func(_, shared string) (string, func()) {
+		issued++
+		valid++
+		return "the token of " + shared, func() { valid-- }
+	}
+	start := func(sharing *messages.Sharing, token string) (end func()) {
+		env := messages.Environment{Sharing: sharing}
+		masked, end, err := w.equipShared(t.Context(), &env)
+		if err != nil || masked == nil || !env.Closed || env.Variables["FLOW_TOKEN"] != token {
+			t.Fatalf("got %v, %v", env.Variables, err)
+		}
+		return end
+	}
+	pool := &messages.Sharing{Code: "a", Processes: 2}
+	first, second := start(pool, "the token of a"), start(pool, "the token of a")
+	start(&messages.Sharing{Code: "b", Processes: 2}, "the token of b")()
+	start(nil, "the token of ")()
+	if first(); issued != 3 || valid != 1 {
+		t.Errorf("%d tokens were issued, and %d are valid", issued, valid)
+	}
+	if second(); valid != 0 || len(w.pools.byCode) != 0 {
+		t.Errorf("%d tokens are valid without workers", valid)
+	}
+}
