@@ -80,6 +80,7 @@ type function struct {
 	name, kind     string
 	place          scope
 	options        []Option
+	inherited      int            // the number of options at the start that come from ForAll
 	in, out, state reflect.Type   // state is nil unless it is a method
 	fields         []schema.Field // of a struct input
 	middleware     []Middleware   // outermost first

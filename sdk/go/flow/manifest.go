@@ -55,7 +55,7 @@ func newApp(handlers []Handler) (app, error) {
 func classOf(method string) string { return method[:max(strings.LastIndexByte(method, '.'), 0)] }
 
 func (f *function) check() error {
-	for _, o := range f.options {
+	for _, o := range f.options[f.inherited:] {
 		if err := o.check(f.place); err != nil {
 			return err
 		}

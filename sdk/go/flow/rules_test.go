@@ -92,7 +92,10 @@ func TestManifestHasTheConcurrencyOnlyIfTheProgramSetsIt(t *testing.T) {
 	if got := string(plain.manifest()); strings.Contains(got, "oncurrency") {
 		t.Errorf("got %s", got)
 	}
-	shared, _ := newApp([]Handler{methodOf[struct{}]("t.A.m", Alone()), ForAll(Concurrency(100))})
+	shared, err := newApp([]Handler{methodOf[struct{}]("t.A.m", Alone()), ForAll(Concurrency(100))})
+	if err != nil {
+		t.Fatal(err)
+	}
 	if got := string(shared.manifest()); !strings.Contains(got, `"nodeConcurrency":100`) || !strings.Contains(got, `"settings":[{"name":"alone","value":"true"}]`) {
 		t.Errorf("got %s", got)
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // ForAll adds options to every handler of a program, before the handlers' own. Pass it anywhere among
-// them. It accepts [Around], [ContextDeadline] and [IgnoreUnknownFields].
+// them. It accepts [Around], [Concurrency], [ContextDeadline] and [IgnoreUnknownFields].
 func ForAll(options ...Option) Handler {
 	return &function{place: onAll, options: slices.Clone(options)}
 }
@@ -33,7 +33,7 @@ func functionsOf(handlers []Handler) (functions []*function, err error) {
 		}
 	}
 	for _, f := range functions {
-		f.options = slices.Concat(shared, f.options)
+		f.options, f.inherited = slices.Concat(shared, f.options), len(shared)
 		f.fields, f.middleware = schema.Fields(f.in), middlewareOf(f)
 	}
 	return functions, nil
