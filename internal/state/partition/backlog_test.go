@@ -42,6 +42,19 @@ func TestBacklogHasCountsAndTimes(t *testing.T) {
 	wantBacklog(w, 2, 97) // calls that wait inside a slot are not running
 }
 
+func TestBacklogSeparatesSharedCallsFromThoseThatRunAlone(t *testing.T) {
+	w := NewWorld(t)
+	w.Do(&messages.SetFeatureLevel{Level: messages.LevelConcurrency})
+	w.Socket("H", func(c *messages.ConfigureSocket) { c.Alone = true })
+	w.Batch("A", "shared", 10)
+	w.Batch("H", "alone", 5)
+	w.Do(&messages.Grant{Session: "n1/1", Slot: "wide", Processor: "P", Commit: "c1", Window: 3, Kind: messages.SlotKind_SLOT_WIDE})
+	w.Do(&messages.Grant{Session: "n1/1", Slot: "alone", Processor: "P", Commit: "c1", Window: 1, Kind: messages.SlotKind_SLOT_ALONE})
+	if b := wantBacklog(w, 4, 11); b.Shared != 3 || b.RunnableAlone != 4 || b.SlotsExhausted {
+		t.Errorf("the backlog is {%v}", b)
+	}
+}
+
 func TestBacklogOmitsCallsThatAnotherSlotWouldNotStart(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare           func(*World)
