@@ -192,7 +192,10 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 	case r.Running > 0:
 		r.Status = "running"
 		if e != nil {
-			r.Message, r.Concurrency = strings.Join(e.environment.Notes, "\n"), int32(e.environment.Concurrency)
+			r.Message, r.Concurrency = strings.Join(e.environment.Notes, "\n"), int32(atLevel(e.environment, a.level).Concurrency)
+			if int(r.Concurrency) != e.environment.Concurrency {
+				r.Message += fmt.Sprint("\nthe setting concurrency is ignored until the network is at feature level ", messages.LevelConcurrency)
+			}
 		}
 		r.Message = strings.TrimSpace(r.Message + "\n" + tight)
 	case e != nil && !e.ready:
