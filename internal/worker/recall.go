@@ -33,7 +33,7 @@ func (d *dialogue) Recall() (works int) {
 	d.marks.recall(d.next)
 	time.Sleep(visible)
 	below := d.marks.begun()
-	for i := len(d.sent) - 1; i >= 0 && d.sent[i].seq >= below && !d.sent[i].stays && !d.sent[i].recalled; i-- {
+	for i := len(d.sent) - 1; i >= 0 && d.sent[i].seq >= below && !d.sent[i].stays && !d.sent[i].recalled && !d.sent[i].removed; i-- {
 		d.sent[i].recalled = true
 		works++
 	}
