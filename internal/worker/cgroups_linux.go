@@ -327,6 +327,11 @@ func closeGroups(groupPaths string) {
 	}
 }
 
+// enter moves a process into a worker's group.
+func (g *Groups) enter(name string, pid int) error {
+	return moveToGroups(decodeGroupPaths(g.groupPaths(name), 0), pid)
+}
+
 // leave moves a process from a worker's group to the node's. Its memory stays charged to that group.
 func (g *Groups) leave(name string, pid int) error {
 	return moveToGroups(decodeGroupPaths(g.groupPaths(name), 1), pid)

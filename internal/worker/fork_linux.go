@@ -25,6 +25,7 @@ const forkTimeout = time.Minute
 type order struct {
 	Mark      mark              `json:"mark"`
 	Dir       string            `json:"dir"`
+	Confine   bool              `json:"confine"`   // the worker may signal only its descendants
 	Watchdog  []string          `json:"watchdog"`  // its arguments, without the last two
 	Variables map[string]string `json:"variables"` // the watchdog's
 }
@@ -146,6 +147,7 @@ func (f *forking) launch(ctx context.Context) (*bufio.Reader, error) {
 	if err := f.sendOrder(); err != nil {
 		return nil, err
 	}
+	f.admit = f.admitFork
 	limited, cancel := context.WithTimeout(ctx, forkTimeout)
 	defer cancel()
 	report, err := f.awaitWatchdog(limited, f.ownEnv, &f.pipes)
@@ -154,6 +156,21 @@ func (f *forking) launch(ctx context.Context) (*bufio.Reader, error) {
 		err = fmt.Errorf("the app's template did not fork a worker within %v", forkTimeout)
 	}
 	return report, err
+}
+
+// admitFork finds a forked worker's watchdog, and moves the worker into its cgroup. The process ID has
+// passed through the app's code, so the node first checks that the process comes from the template.
+func (f *forking) admitFork(pid int) error {
+	watchdog, _ := parentOf(pid)
+	if parent, _ := parentOf(watchdog); parent != f.template.process.PID() {
+		return errors.New("cannot fork a worker: the worker or the app's template has exited")
+	}
+	parent, _ := os.FindProcess(watchdog) // never fails on Unix
+	f.parent.Store(parent)
+	if err := f.groups.enter(f.mark.group(), pid); err != nil {
+		return fmt.Errorf("cannot move the worker into its cgroup: %w", err)
+	}
+	return nil
 }
 
 func (f *forking) sendOrder() error {
@@ -165,7 +182,7 @@ func (f *forking) sendOrder() error {
 	}
 	defer unix.Close(program)
 	text, err := json.Marshal(order{
-		Mark: f.mark, Dir: f.dir, Watchdog: append(append([]string{watchdogName}, command[1:]...), adoptArg),
+		Mark: f.mark, Dir: f.dir, Confine: f.apart != nil && !f.apart.Root, Watchdog: append(append([]string{watchdogName}, command[1:]...), adoptArg),
 		Variables: map[string]string{markVariable: f.mark.String(), groupsVariable: f.groups.groupPaths(f.mark.group())},
 	})
 	if err != nil {
@@ -194,11 +211,7 @@ func adopt(args []string) int {
 	}
 	nameWatchdog()
 	control, groups := os.NewFile(uintptr(fd), "control"), take(groupsVariable)
-	if err := moveToGroups(decodeGroupPaths(groups, 0), pid); err != nil {
-		fmt.Fprintln(control, reportFailed, "cannot move the worker into its cgroup:", err)
-		return 1
-	}
-	fmt.Fprintln(control, reportStarted, pid, os.Getpid())
+	fmt.Fprintln(control, reportStarted, pid)
 	return supervise(pid, control, groups, endDescendants)
 }
 

@@ -195,14 +195,17 @@ func (l *Launcher) endEarlierRun() error {
 	var marks []mark
 	var dirs []string
 	for _, e := range entries {
-		text, ok := strings.CutPrefix(e.Name(), dirPrefix)
-		n, err := strconv.ParseUint(text, 10, 64)
-		if ok && err == nil {
-			marks = append(marks, mark(n))
-			dirs = append(dirs, filepath.Join(l.config.Dir, e.Name()))
+		dir, workers := filepath.Join(l.config.Dir, e.Name()), []fs.DirEntry{e}
+		hasForks := strings.HasPrefix(e.Name(), forksPrefix)
+		if hasForks {
+			workers, _ = os.ReadDir(dir) // its removal reports the error
+		}
+		found := marksOf(workers)
+		if marks = append(marks, found...); hasForks || len(found) > 0 {
+			dirs = append(dirs, dir)
 		}
 	}
-	if len(marks) == 0 {
+	if len(dirs) == 0 {
 		return nil
 	}
 	l.config.Logger.Info("stopping workers of a previous run", "workers", len(marks))
@@ -218,6 +221,17 @@ func (l *Launcher) endEarlierRun() error {
 		}
 	}
 	return nil
+}
+
+// marksOf returns the marks of the workers' directories in a list.
+func marksOf(entries []fs.DirEntry) (marks []mark) {
+	for _, e := range entries {
+		text, ok := strings.CutPrefix(e.Name(), dirPrefix)
+		if n, err := strconv.ParseUint(text, 10, 64); ok && err == nil {
+			marks = append(marks, mark(n))
+		}
+	}
+	return marks
 }
 
 // Start starts a worker. ctx bounds the start alone; the worker runs until it

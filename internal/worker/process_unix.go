@@ -5,6 +5,7 @@ package worker
 import (
 	"bufio"
 	"cmp"
+	"errors"
 	"log/slog"
 	"net"
 	"os"
@@ -54,6 +55,8 @@ type Process struct {
 	pid          atomic.Int64
 	parent       atomic.Pointer[os.Process] // the watchdog
 	abandon      func()                     // ends that wait
+	admit        func(pid int) error        // accepts the process of a forked worker; nil for others
+	forksDir     string                     // the parent of dir, if the worker's code may be forked
 	failedImport *Exited                    // the template's exit, if that ended the wait
 
 	// Only a template has these.
@@ -187,7 +190,14 @@ func (p *Process) run(guard func()) {
 }
 
 func (p *Process) removeDir() {
-	if err := removeAll(p.dir); err != nil {
+	err := removeAll(p.dir)
+	if p.forksDir != "" {
+		err = errors.Join(err, os.RemoveAll(p.inputs.dir))
+		p.launcher.mu.Lock()
+		defer p.launcher.mu.Unlock()
+		removeIfUnused(p.forksDir)
+	}
+	if err != nil {
 		p.log.Warn("cannot remove a worker's files", "error", err)
 	}
 }

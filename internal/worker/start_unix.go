@@ -41,12 +41,14 @@ func (l *Launcher) newProcess(env messages.Environment, debug *debugLink, events
 	}
 	p.together, p.contained, p.language = env.Sharing != nil, env.Container != nil, env.Language
 	p.pooled = p.together && env.Sharing.Processes > 0
-	p.dir = filepath.Join(l.config.Dir, dirPrefix+p.mark.String())
-	if err := os.Mkdir(p.dir, 0o700); err != nil {
-		return nil, startError(env, err)
-	}
+	name := dirPrefix + p.mark.String()
+	p.dir = filepath.Join(l.config.Dir, name)
 	p.inputs = inputs{dir: inputsDir(p.dir), users: map[blob.Hash]int{}}
-	err := os.Mkdir(p.inputs.dir, 0o700)
+	if l.Forks(env) {
+		p.forksDir = l.forksDir(env.Code)
+		p.dir, p.inputs.dir = filepath.Join(p.forksDir, name), filepath.Join(inputsDir(p.forksDir), name)
+	}
+	err := errors.Join(os.MkdirAll(p.dir, 0o700), os.MkdirAll(p.inputs.dir, 0o700))
 	if err == nil {
 		err = l.separate(p, env)
 	}
@@ -74,12 +76,13 @@ func (p *Process) start(ctx context.Context, env messages.Environment) error {
 	return nil
 }
 
-// discard removes what a worker that did not start has left.
+// discard removes what a worker that did not start has left. The caller holds the launcher's mu.
 func (p *Process) discard() {
 	_ = p.groups.remove(p.mark.group()) // the error of the start says more
 	p.leave()
 	os.Remove(p.inputs.dir)
 	os.RemoveAll(p.dir)
+	removeIfUnused(p.forksDir)
 }
 
 func startError(env messages.Environment, err error) error {
@@ -314,13 +317,13 @@ func (p *Process) started(ctx context.Context) (*bufio.Reader, error) {
 	if word != reportStarted {
 		return nil, errors.New(rest)
 	}
-	worker, watchdog, forked := strings.Cut(rest, " ") // a forked worker's watchdog adds its own ID
-	if id, err := strconv.Atoi(watchdog); forked && err == nil {
-		parent, _ := os.FindProcess(id) // never fails on Unix
-		p.parent.Store(parent)
+	pid, err := strconv.Atoi(rest)
+	if err == nil && p.admit != nil {
+		err = p.admit(pid)
 	}
-	pid, err := strconv.Atoi(worker)
-	p.pid.Store(int64(pid))
+	if err == nil {
+		p.pid.Store(int64(pid))
+	}
 	return report, err
 }
 

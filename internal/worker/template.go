@@ -1,6 +1,29 @@
 package worker
 
-import "github.com/elasticcode/flow/messages"
+import (
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/elasticcode/flow/messages"
+)
+
+const forksPrefix = "forks-"
+
+// forksDir returns the parent of the directories of some code's templates and workers. A template that
+// cannot see the node's files sees this directory, so its forks see their own.
+func (l *Launcher) forksDir(code string) string {
+	sum := sha256.Sum256([]byte(code))
+	return filepath.Join(l.config.Dir, fmt.Sprintf("%s%x", forksPrefix, sum[:8]))
+}
+
+// removeIfUnused removes a forksDir that is empty. dir may be "". The caller holds the launcher's mu.
+func removeIfUnused(dir string) {
+	if dir != "" && os.Remove(dir) == nil {
+		os.Remove(inputsDir(dir))
+	}
+}
 
 // wantsForks reports whether an environment has a Python app with the setting concurrency.
 func wantsForks(env messages.Environment) bool {

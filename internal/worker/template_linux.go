@@ -53,8 +53,8 @@ func (l *Launcher) obstacle(env messages.Environment) string {
 	switch {
 	case env.Container != nil:
 		return "its workers run in containers"
-	case env.Apart || l.config.Space != nil:
-		return "its workers are isolated"
+	case env.Apart:
+		return "its workers are isolated, and run as a separate user"
 	case env.Resources != nil:
 		return "each worker has its own units of a resource"
 	case env.Debug != nil:
@@ -152,6 +152,9 @@ func (l *Launcher) startTemplate(t *forkTemplate, env messages.Environment) erro
 	t.process, err = l.newProcess(env, nil, func(some ...Event) { l.templateEvents(t, some) })
 	if err == nil {
 		t.process.orders, t.process.stopTemplate = theirs, t.stop
+		if a := t.process.apart; a != nil {
+			a.Own, a.Show = []string{t.process.forksDir}, append(l.reads(env, a.Hide), inputsDir(t.process.forksDir))
+		}
 		err = t.process.start(context.Background(), env)
 	}
 	if err != nil {

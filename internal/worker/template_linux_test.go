@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -340,6 +342,43 @@ def bomb():
 	}
 }
 
+func TestForksCannotSeeTheNodesFiles(t *testing.T) {
+	t.Parallel()
+	abi, _, _ := unix.Syscall(unix.SYS_LANDLOCK_CREATE_RULESET, 0, 0, unix.LANDLOCK_CREATE_RULESET_VERSION)
+	for _, root := range []bool{true, false} {
+		t.Run(fmt.Sprintf("root %t", root), func(t *testing.T) {
+			data := t.TempDir()
+			addFiles(t, data, map[string]string{"network-secret": "key"})
+			space := &Space{Self: []string{template.config.Watchdog[0], "apart"}, Hide: data, Root: root}
+			if err := space.CanHide(data); err != nil {
+				t.Skip("SKIPPED: ", err)
+			}
+			l, env := launcher(t, Limits{}), forkable(t, `
+def allowed(action, *args):
+    try: action(*args)
+    except OSError: return False
+    return True
+@elasticcode.task(name="tries")
+def tries(secret, inputs):
+    return [allowed(open, secret), allowed(open, "mine", "w"), allowed(os.listdir, inputs), allowed(open, inputs + "/x", "w"), allowed(os.kill, os.getppid(), 0)]
+`)
+			l.config.Space, l.config.Dir, env.Files = space, filepath.Join(data, "workers"), map[string]string{"KEY": "private"}
+			readyIn(t, l, env)
+			s := readyIn(t, l, env)
+			d := s.call("tries", fmt.Sprintf("%q", filepath.Join(data, "network-secret")), fmt.Sprintf("%q", s.inputs.dir))
+			if want := fmt.Sprintf("[false,true,true,false,%t]", root || int(abi) < 6); string(d.Result) != want {
+				t.Errorf("got %s %v, want %s", d.Result, d.Failure, want)
+			}
+			if v := s.see(); v.Dir != s.Dir() || v.Key != "private" || len(importers(t, env.Dir)) != 1 {
+				t.Errorf("after imports in %v, the worker sees %+v", importers(t, env.Dir), v)
+			}
+			pids := s.family()
+			s.Kill()
+			exited(s, "was killed", pids[2:]...)
+		})
+	}
+}
+
 // forkingNode is the node that TestTemplateEndsWithAKilledNode kills.
 func forkingNode(dir, interpreter string) {
 	self, _ := os.Executable()
@@ -375,6 +414,18 @@ func TestTemplateEndsWithAKilledNode(t *testing.T) {
 	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
 	line, _ := bufio.NewReader(out).ReadString('\n')
 	pids := append(parsePIDs(t, line), importers(t, dir)...)
+	cmd.Process.Signal(syscall.SIGSTOP) // the node and the worker's watchdog must leave the daemon to the next run
+	syscall.Wait4(cmd.Process.Pid, nil, syscall.WUNTRACED, nil)
+	syscall.Kill(pids[1], syscall.SIGKILL)
 	cmd.Process.Kill()
-	mustGo(t, limit, pids...)
+	if mustGo(t, limit, pids[0], pids[1], pids[5]); !alive(pids[4]) {
+		t.Fatal("the daemon was gone already")
+	}
+	if err := (&Launcher{config: Config{Dir: dir + "/workers", Logger: template.config.Logger}}).endEarlierRun(); err != nil {
+		t.Fatal(err)
+	}
+	mustGo(t, 0, pids...)
+	if left, _ := filepath.Glob(dir + "/workers/*" + forksPrefix + "*"); len(left) > 0 {
+		t.Errorf("the next run has left %v", left)
+	}
 }

@@ -30,6 +30,7 @@ del sys.modules["resource"]  # the project may have a module with this name
 ORDERS = TURN  # a template has a socket from the node there
 DESCRIPTORS, MAX_ORDER = 7, 64 << 10  # of one order
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER, RLIMIT_LOCKS = 1, 36, 10
+LANDLOCK_CREATE_RULESET, LANDLOCK_RESTRICT_SELF, LANDLOCK_SCOPE_SIGNAL = 444, 446, 2
 
 
 class Template:
@@ -126,6 +127,8 @@ class Template:
         if not pid:
             os.setpgid(0, 0)
             self.prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0)
+            if order["confine"]:
+                confine_signals()
             return
         os.setpgid(pid, pid)
         os.set_inheritable(control, True)
@@ -147,6 +150,20 @@ class Template:
         for stream in (runner.state.stdout, runner.state.stderr):
             stream.log = stream.buffer.log = runner.log
         reset_libraries()
+
+
+def confine_signals() -> None:
+    """Keeps this process from signalling its watchdog and other workers, as worker/signals_linux.go does."""
+    import ctypes
+
+    libc, number = ctypes.CDLL(None, use_errno=True), ctypes.c_long
+    rules = (ctypes.c_uint64 * 3)(0, 0, LANDLOCK_SCOPE_SIGNAL)
+    fd = libc.syscall(number(LANDLOCK_CREATE_RULESET), rules, number(ctypes.sizeof(rules)), number(0))
+    if fd < 0:
+        return  # the kernel is older than 6.12
+    if libc.syscall(number(LANDLOCK_RESTRICT_SELF), number(fd), number(0)) != 0:
+        raise OSError(ctypes.get_errno(), "cannot confine the worker's signals")
+    os.close(fd)
 
 
 def reset_libraries() -> None:

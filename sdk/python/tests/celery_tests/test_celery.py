@@ -109,8 +109,41 @@ async def lend(shelf):
 """,
 }
 
+FORKED_PROJECT = {
+    "pyproject.toml": '[tool.elasticcode]\ncelery = "forked.app"\nconcurrency = 2\n',
+    "forked.py": """import json, os, socket
+import elasticcode.celery
+from celery import Celery, signals
+
+app = Celery("forked", broker="elasticcode://")
+app.conf.task_default_queue = "forked"
+UNSAFE, SENT = socket.socket(), {"import": [os.getpid()]}
+for name in ("worker_init", "worker_process_init"):
+    getattr(signals, name).connect(lambda name=name, **_: SENT.setdefault(name, []).append(os.getpid()), weak=False)
+
+@app.task
+def report(path):
+    with open(path + ".new", "w") as file:
+        file.write(json.dumps([os.getpid(), SENT]))
+    os.rename(path + ".new", path)
+""",
+}
+
 
 class Projects(unittest.TestCase):
+    def test_forked_workers_send_worker_process_init_after_the_fork(self):
+        code, report = running.node.directory / "forked", running.node.directory / "report"
+        code.mkdir()
+        for name, text in FORKED_PROJECT.items():
+            (code / name).write_text(text)
+        deploy(code)
+        shop.app.send_task("forked.report", [str(report)], queue="forked", ignore_result=True)
+        until(report.exists)
+        worker, sent = json.loads(report.read_text())
+        self.assertEqual(sent, {"import": sent["import"], "worker_init": sent["import"], "worker_process_init": [worker]})
+        self.assertNotIn(worker, sent["import"])
+        running.node.flowcli("delete", "processor", "forked", "--force")
+
     def test_a_celery_project_can_have_a_durable_function(self):
         code = running.node.directory / "books"
         code.mkdir()
