@@ -123,6 +123,9 @@ func TestBackupLogHasWhatWasCreatedWhileBackupsRan(t *testing.T) {
 					t.Errorf("queue %s is missing: %v", queue, err)
 				}
 			}
+			if replaced, err := replica.Read(restored.model, model.RecoveredFrom); err != nil || len(replaced) > 0 {
+				t.Errorf("a restored backup claims to replace %v: %v", replaced, err)
+			}
 			if secret, err := restored.secrets.Unseal(t.Context(), "test", sealed); string(secret) != "password" {
 				t.Errorf("the secret is %q: %v", secret, err)
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/connections"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/host"
+	"github.com/elasticcode/flow/internal/node/knock"
 	"github.com/elasticcode/flow/internal/node/repair"
 )
 
@@ -22,7 +23,7 @@ func (n *Node) runParked(ctx context.Context, c *repair.Condition) error {
 	boundary := host.ForWorker(n.place)
 	secret, lost := n.storedSecret(c)
 	parked := &repair.ParkedAPI{Reason: c.Reason, Open: secret == nil && lost == nil, TrustsLocal: n.config.TrustsLocal()}
-	stop, err := n.serveParked(boundary, parked, secret, lost != nil)
+	stop, err := n.serveParked(boundary, knock.WrapParked(n.self.Network(), parked), secret, lost != nil)
 	if err != nil {
 		return errors.Join(c, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/internal/node/config"
@@ -16,6 +17,8 @@ import (
 
 // createKnocking connects package knock to this node.
 func (n *Node) createKnocking() {
+	var once sync.Once // knocks can arrive concurrently
+	park := func(reason string) { once.Do(func() { n.park(reason) }) }
 	n.door = &knock.Door{Network: n.self.Network, Name: n.self.Name, Log: n.log,
 		Lone: func() bool {
 			return !slices.ContainsFunc(n.gossip.Members(), func(m gossip.Member) bool {
@@ -29,7 +32,7 @@ func (n *Node) createKnocking() {
 			return n.replacementProof(network, nonce)
 		},
 		Park: func(host string) {
-			n.fail(fmt.Errorf("this server "+knock.SecondNetworkText+", but a server at %s expects it to be its member %s (to keep the new network, restart with --restored)", host, n.self.Name()))
+			park(fmt.Sprintf("this server started with an empty data directory and created a second network, but a server at %s expects it to be its member %s (to keep the new network, restart with --restored)", host, n.self.Name()))
 		}}
 	n.knocker = &knock.Knocker{Network: n.self.Network, Dial: n.boundary.Network.Dial, Proof: n.replacementProof, Log: n.log,
 		Targets: func() []knock.Target {
@@ -40,7 +43,7 @@ func (n *Node) createKnocking() {
 		},
 		Replaced: func(address string) {
 			if !n.config.Restored {
-				n.fail(fmt.Errorf("this server's network "+knock.ReplacedText+", and the new network runs at %s (to keep the old network, stop the new one and restart with --restored)", address))
+				park(fmt.Sprintf("this server's network was replaced by flow-node recover, and the new network runs at %s (to keep the old network, stop the new one and restart with --restored)", address))
 			}
 		}}
 }

@@ -36,6 +36,11 @@ func TestMajorityLost(t *testing.T) {
 	if err := ledger.At(left).Check(t.Context(), "TEXT:"); err != nil {
 		t.Error(err)
 	}
+	for _, n := range w.Nodes[1:] { // with their old data, they would form a quorum of the old network
+		start(t, n)
+		awaitParked(t, n, "replaced by flow-node recover")
+	}
+	KillAll(w.Nodes[1:])
 	for _, n := range w.Nodes[1:] {
 		if err := n.Wipe(); err != nil {
 			t.Fatal(err)

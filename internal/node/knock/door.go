@@ -17,12 +17,6 @@ const (
 	Memory = 15 * time.Second
 )
 
-// These are parts of the reasons for parking, by which the simulator recognizes them.
-const (
-	SecondNetworkText = "started with an empty data directory and created a second network"
-	ReplacedText      = "was replaced by flow-node recover"
-)
-
 // Door responds to knocks.
 type Door struct {
 	Network func() string // returns "" until the server belongs to one
