@@ -18,6 +18,7 @@ const (
 	faultClog      = "clog"
 	faultOneWay    = "oneway"
 	faultReset     = "reset"
+	faultMTU       = "mtu"
 )
 
 // How much, and for how long, at most.
@@ -29,6 +30,8 @@ const (
 	mostLoss      = 0.3
 	mostDrop      = 0.8
 	mostFlaps     = 10
+	faultMTUFor   = 12 * time.Second
+	leastMTU      = 400 // bytes; the heartbeats of three groups are smaller
 )
 
 // networkFaults are what befalls the network. Those of one link befall what goes
@@ -60,6 +63,9 @@ func networkFaults() []kind {
 		{faultReset, "all streams between two machines break", onLink, func(w *World, e Event) {
 			w.net.resets(w.machines[e.Node], w.peer(e))
 		}},
+		{faultMTU, "a node's links lose only large messages, and it may transfer its leaderships meanwhile", func(rng *rand.Rand, _ int, e *Event) {
+			e.Count, e.Share, e.For = rng.IntN(4), rng.Float64(), some(rng, faultMTUFor)
+		}, loseLarge},
 	}
 }
 
@@ -157,6 +163,18 @@ func flap(w *World, e Event) {
 func lose(w *World, e Event) {
 	w.net.loss = e.Share
 	w.after(e.For, func() { w.net.loss = 0 })
+}
+
+// loseLarge limits the size of what a node sends to the other servers, as a wrong MTU does. The node
+// tries Count times to transfer its leaderships, once a second.
+func loseLarge(w *World, e Event) {
+	for _, l := range w.linksToServers(e.Node, 2) {
+		w.net.on(l).largest = int((1 + e.Share) * leastMTU)
+		w.after(e.For, func() { w.net.on(l).largest = 0 })
+	}
+	for i := range e.Count {
+		w.after(time.Duration(i+1)*time.Second, func() { w.machines[e.Node].order("transfer") })
+	}
 }
 
 // clog holds up what links carry.

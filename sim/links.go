@@ -17,6 +17,7 @@ type condition struct {
 	twice   float64 // share of packets that arrive a second time
 	held    float64 // share of packets that others overtake
 	tail    float64 // share of messages whose delay has a heavy tail
+	largest int     // larger packets are lost, and larger pieces of a stream stall it; 0: no limit
 	clogged int64   // nothing arrives until then, and then everything
 }
 
@@ -41,6 +42,12 @@ func (n *network) on(l link) *condition {
 func (n *network) cut(l link) bool {
 	c := n.conditions[l]
 	return c != nil && c.cuts > 0
+}
+
+// loses reports whether a link fails to carry a message, because it is cut or the message is too large.
+func (n *network) loses(l link, b []byte) bool {
+	c := n.conditions[l]
+	return c != nil && (c.cuts > 0 || c.largest > 0 && len(b) > c.largest)
 }
 
 // clogged says until when a link carries nothing; not later than now: it does.

@@ -43,6 +43,8 @@ type machine struct {
 	damaged    bool   // the disk holds something that nobody wrote there
 	rolledBack bool   // the disk has returned to an earlier state
 
+	onApplied func(group string) // called when a replica applies an entry; can be nil
+
 	// Of the instance that runs.
 	running    bool
 	boots      int

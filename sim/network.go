@@ -71,7 +71,7 @@ func (n *network) packet(m *machine, ip, port, from uint32, b []byte) {
 	var land func()
 	land = func() {
 		switch until := n.clogged(l); {
-		case !to.running || to.boots != boot || n.cut(l):
+		case !to.running || to.boots != boot || n.loses(l, b):
 		case until > n.world.now:
 			n.world.at(until, land)
 		default:
@@ -192,7 +192,7 @@ func (n *network) arrive(e *end) {
 		n.move(e)
 		return
 	}
-	if n.cut(l) {
+	if n.loses(l, e.queue[0].b) {
 		if e.blocked == 0 {
 			e.blocked = n.world.now
 		}

@@ -39,6 +39,7 @@ var allSometimes = []sometimes{
 	{"a call ended before it was cancelled", cancelled("finished")},
 	{"a node ended because its disk failed", func(h History) bool { return endedSaying(h, saysSick) }},
 	{"a node ended because its disk was damaged", func(h History) bool { return endedSaying(h, saysDamaged) }},
+	{"a replica was in doubt", begins(noteDoubts)},
 	{"a node was replaced", exactly("replaced")},
 	{"a node that was removed ended when it came back", func(h History) bool { return endedSaying(h, saysRemoved) }},
 	{"a node went back to the release before and was refused", func(h History) bool { return endedSaying(h, saysOutdated) }},

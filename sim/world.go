@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -154,7 +155,7 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 		w.record(m.name, m.boots, fmt.Sprintf("memory %d", m.memory))
 	}
 	inLogs, notes := checkLogs(w.logs, w.history)
-	broken := inOrder(w.broken, Check(w.history), checkAvailability(o, w.history), checkCPUs(o, w.script, w.history), inLogs, checkBackups(w.backups, w.history), checkRecovered(w.survivors, w.logs, w.history))
+	broken := inOrder(w.broken, Check(w.history), checkAvailability(o, w.history), checkStuckLeaders(w.script, w.history), checkCPUs(o, w.script, w.history), inLogs, checkBackups(w.backups, w.history), checkRecovered(w.survivors, w.logs, w.history))
 	w.history = append(w.history, notes...)
 	slices.SortStableFunc(w.history, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
 	return &Result{Hash: w.trace.String(), Lines: w.trace.lines, History: w.history, Violations: broken,
@@ -263,6 +264,9 @@ func (w *World) machine(name string) *machine {
 			m.dieIn = 1
 		}
 		m.call()
+		if format == "create %s" && path.Base(args[0].(string)) == "doubt" {
+			w.record(m.name, m.boots, noteDoubts+path.Dir(args[0].(string)))
+		}
 		if w.blobs != nil && format == "unlink %s" {
 			w.blobs.unlinking(m, args[0].(string))
 		}
@@ -287,6 +291,8 @@ func (w *World) note(m *machine, line string) {
 	switch {
 	case line == "prepared":
 		w.perform()
+	case m.onApplied != nil && strings.HasPrefix(line, "applied "):
+		m.onApplied(strings.Fields(line)[1])
 	case strings.HasPrefix(line, noteDeleted):
 		w.deleted(line)
 	case strings.HasPrefix(line, "failed ") && says(line, saysOutdated):

@@ -20,7 +20,7 @@ import (
 
 // TestVersionsMix types upgrade.md while calls go on: from the last release to this tree, back, and forward
 // again. No caller sees an error. When the feature level has risen, the release is refused.
-// With -short, only one node goes back.
+// Each version must also open logs that the other left torn. With -short, only one node goes back.
 func TestVersionsMix(t *testing.T) {
 	old := lastRelease(t)
 	w, repository := startedFrom(t, old, 3)
@@ -32,11 +32,12 @@ func TestVersionsMix(t *testing.T) {
 	level := l.level()
 	endCalls := l.callsThatStoreText()
 	ledger, end := driven(t, w, 2)
-	changeTo := func(dir string, nodes []*Node, flags ...string) {
+	changeTo := func(dir string, nodes []*Node, tail []byte, flags ...string) {
 		for _, n := range nodes {
 			before, steps := ledger.Len(), runbook(t, "upgrade.md#Rolling upgrade", "NAME", n.Name)
 			typeAll(t, w, steps[:2])
 			succeeds(t, n.Stop())
+			appendToLogs(t, n, tail)
 			n.Bin, n.Flags = dir, flags
 			start(t, n)
 			ready(l)
@@ -48,9 +49,13 @@ func TestVersionsMix(t *testing.T) {
 		}
 	}
 	trial := Sized(w.Nodes[:1], w.Nodes)
-	changeTo(w.Bin, trial, "--feature-level", strconv.Itoa(int(level)))
-	changeTo(old, trial)
-	changeTo(w.Bin, w.Nodes)
+	changeTo(w.Bin, trial, damagedBatch, "--feature-level", strconv.Itoa(int(level)))
+	l.until("the doubts to end, although the release reports no logs", soon, func() bool {
+		doubts, _ := filepath.Glob(filepath.Join(trial[0].Data, "groups", "*", "doubt"))
+		return wasInDoubt(t, trial[0]) && len(doubts) == 0
+	})
+	changeTo(old, trial, tornBatch)
+	changeTo(w.Bin, w.Nodes, tornBatch)
 	if !testing.Short() {
 		time.Sleep(15 * time.Second) // leaders compare digests every 10 s, and report only a mismatch
 		ready(l)

@@ -1,6 +1,7 @@
 package twin
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -55,6 +57,11 @@ func openJournal(path string, how opening, replay func(record []byte) error) (*j
 	if !how.loose && holdsRecord(content[good:]) {
 		return nil, fmt.Errorf("read %s: the record at %d does not match its checksum: %w", path, good, raftstore.ErrCorrupt)
 	}
+	if !how.loose && !isTorn(content[good:]) {
+		if err := raftstore.RecordDoubt(filepath.Dir(path), "the end of "+path+" is damaged"); err != nil {
+			return nil, err
+		}
+	}
 	j := &journal{path: path, durable: int64(good)}
 	if j.file, err = os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600); err != nil {
 		return nil, err
@@ -78,6 +85,14 @@ func readRecords(content []byte, replay func([]byte) error) (end int, err error)
 		}
 		end += recordHead + len(record)
 	}
+}
+
+// LastRecord returns the range of the last whole record in a journal's file, with its head.
+func LastRecord(content []byte) (from, to int) {
+	for record := firstRecord(content); record != nil; record = firstRecord(content[to:]) {
+		from, to = to, to+recordHead+len(record)
+	}
+	return from, to
 }
 
 // firstRecord is the one at the beginning; nil: there is no whole one. None is
@@ -105,6 +120,24 @@ func holdsRecord(content []byte) bool {
 		}
 	}
 	return false
+}
+
+// sector is the unit in which the simulated disk tears a write. It counts from the start of the write.
+const sector = 512
+
+// isTorn reports whether a crash explains what follows the last whole record. The next record then
+// ends early, or has a sector that is still zero.
+func isTorn(tail []byte) bool {
+	if len(tail) < recordHead {
+		return true
+	}
+	for chunk := range slices.Chunk(tail, sector) {
+		if len(bytes.TrimLeft(chunk, "\x00")) == 0 {
+			return true
+		}
+	}
+	size, sum, rest := binary.LittleEndian.Uint32(tail), binary.LittleEndian.Uint32(tail[4:]), tail[recordHead:]
+	return uint64(size) > uint64(len(rest)) && crc32.ChecksumIEEE(rest) != sum // if it matches, the size is damaged
 }
 
 // append writes a record; it is durable after the next sync.

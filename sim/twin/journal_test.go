@@ -18,14 +18,16 @@ func TestAJournalTellsDamageFromACrash(t *testing.T) {
 		loose   bool
 		records int
 		corrupt bool
+		doubt   bool
 	}{
-		{"nothing", func(b []byte) []byte { return b }, false, 3, false},
-		{"the end is torn", func(b []byte) []byte { return b[:len(b)-1] }, false, 2, false},
-		{"the end is zeros", func(b []byte) []byte { return append(b, make([]byte, 100)...) }, false, 3, false},
-		{"the last is damaged", func(b []byte) []byte { b[len(b)-1]++; return b }, false, 2, false},
-		{"the first is damaged", func(b []byte) []byte { b[recordHead]++; return b }, false, 0, true},
-		{"the length of the first is damaged", func(b []byte) []byte { b[3]++; return b }, false, 0, true},
-		{"the first of loose ones is gone", func(b []byte) []byte { clear(b[:recordHead+3]); return b }, true, 0, false},
+		{"nothing", func(b []byte) []byte { return b }, false, 3, false, false},
+		{"the end is torn", func(b []byte) []byte { return b[:len(b)-1] }, false, 2, false, false},
+		{"the end is zeros", func(b []byte) []byte { return append(b, make([]byte, 100)...) }, false, 3, false, false},
+		{"the last is damaged", func(b []byte) []byte { b[len(b)-1]++; return b }, false, 2, false, true},
+		{"the length of the last is damaged", func(b []byte) []byte { b[len(b)-len("three")-recordHead]++; return b }, false, 2, false, true},
+		{"the first is damaged", func(b []byte) []byte { b[recordHead]++; return b }, false, 0, true, false},
+		{"the length of the first is damaged", func(b []byte) []byte { b[3]++; return b }, false, 0, true, false},
+		{"the first of loose ones is gone", func(b []byte) []byte { clear(b[:recordHead+3]); return b }, true, 0, false, false},
 	} {
 		path := filepath.Join(t.TempDir(), "journal")
 		nothing := func([]byte) error { return nil }
@@ -52,6 +54,9 @@ func TestAJournalTellsDamageFromACrash(t *testing.T) {
 		j, err = openJournal(path, opening{loose: c.loose}, func([]byte) error { n++; return nil })
 		if n != c.records || errors.Is(err, raftstore.ErrCorrupt) != c.corrupt || (err != nil) != c.corrupt {
 			t.Errorf("%s: %d records and %v, want %d, corrupt %v", c.name, n, err, c.records, c.corrupt)
+		}
+		if _, err := os.Stat(filepath.Join(filepath.Dir(path), "doubt")); (err == nil) != c.doubt {
+			t.Errorf("%s: in doubt is %v, want %v", c.name, err == nil, c.doubt)
 		}
 		if err == nil {
 			if err := j.close(); err != nil {

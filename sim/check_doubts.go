@@ -1,0 +1,26 @@
+package sim
+
+import (
+	"fmt"
+	"strings"
+)
+
+const promiseNoDoubt = "a power loss puts no replica in doubt"
+
+// noteDoubts starts the line that records a replica's doubt.
+const noteDoubts = "doubts "
+
+// checkDoubts reports a doubt on a disk that was not damaged. Such a replica would wait for every other
+// voter, so a quorum could not recover from a power loss.
+func checkDoubts(h History) (out []Violation) {
+	damaged := map[string]bool{}
+	for _, e := range h {
+		switch {
+		case strings.HasPrefix(e.Line, "rotten "):
+			damaged[e.Machine] = true
+		case strings.HasPrefix(e.Line, noteDoubts) && !damaged[e.Machine]:
+			out = append(out, Violation{promiseNoDoubt, e.At, fmt.Sprintf("%s %s", e.Machine, e.Line)})
+		}
+	}
+	return out
+}
