@@ -63,7 +63,7 @@ func examineDemand(report *messages.DemandReport) (findings []Finding) {
 		case d.Limit == messages.LimitNodeConcurrency:
 			warn(queued+", because its nodes run as many calls as the setting concurrency allows", cmp.Or(d.Advice, "add a node"))
 		case d.Limit == messages.LimitConcurrency && d.Shared > 0:
-			warn(fmt.Sprintf("%s, because -w allows only %d on all nodes together", queued, d.Running), "flowcli update processor "+d.Processor+" -w auto")
+			warn(queued+", because -w limits the calls of all nodes together", "flowcli update processor "+d.Processor+" -w auto")
 		case d.Advice != "":
 			warn(queued+", but the running calls mostly wait", d.Advice)
 		}

@@ -29,7 +29,7 @@ func TestDemandNamesTheLimitThatIsReached(t *testing.T) {
 	for want, d := range map[string]*messages.ProcessorDemand{
 		"mostly wait: set it":                     {Runnable: 9, Limit: messages.LimitNodes, Advice: "set it"},
 		"concurrency allows: raise it":            {Runnable: 9, Limit: messages.LimitNodeConcurrency, Advice: "raise it"},
-		"only 4 on all nodes together: flowcli":   {Runnable: 9, Running: 4, Shared: 4, Limit: messages.LimitConcurrency},
+		"calls of all nodes together: flowcli":    {Runnable: 9, Running: 4, Shared: 4, Limit: messages.LimitConcurrency},
 		"limit of 32,768 slots, so further nodes": {SlotsExhausted: true},
 	} {
 		found := examineDemand(&messages.DemandReport{Processors: []*messages.ProcessorDemand{d, {Runnable: 9, Running: 4, Limit: messages.LimitConcurrency}}})
