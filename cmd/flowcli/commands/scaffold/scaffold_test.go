@@ -75,6 +75,16 @@ func TestANewProjectIsImportableAndKeepsOtherFiles(t *testing.T) {
 	}
 }
 
+func TestANewProjectHasTheSettingConcurrency(t *testing.T) {
+	for name, file := range map[string]string{python: project.Pyproject, typeScript: project.PackageJSON} {
+		rendered, err := language{name: name}.render("shop")
+		check(t, err)
+		if table, err := tableIn(file, rendered[file]); err != nil || table.Concurrency != 100 {
+			t.Errorf("%s: got %v, %v", name, table, err)
+		}
+	}
+}
+
 func TestTheEditionIsTheNewest(t *testing.T) {
 	n, err := strconv.Atoi(edition)
 	check(t, err)
