@@ -34,6 +34,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	calls.WatchedMap,
 	storage.ContinuousBackup,
 	storage.PurgeLoad,
+	storage.ScrubLoad,
 	calls.NamedSchedules,
 	apps.Burst,
 	apps.PinnedCalls,

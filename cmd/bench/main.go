@@ -80,6 +80,7 @@ func parse(args []string) (harness.Options, error) {
 	f.StringVar(&o.Blobs.Ray, "ray", "", "`python` interpreter with Ray and numpy, for 'blob array' to compare with")
 	f.StringVar(&o.Blobs.Store, "blob-store", "", "S3 `URL` at which the blob benchmarks store blobs; the secret key is read from BENCH_S3_SECRET")
 	f.Int64Var(&o.Blobs.File, "blob-file", 5e9, "size of the file in 'blob file', in `bytes`")
+	f.Int64Var(&o.Scrubbed, "scrubbed", 2e9, "size of the store in 'scrub', in `bytes`")
 	f.Int64Var(&o.Purged, "purged", 2e9, "size of the store in 'purge', in `bytes`")
 	if err := f.Parse(args); err != nil {
 		return o, err
@@ -90,7 +91,7 @@ func parse(args []string) (harness.Options, error) {
 		o.Members, o.Replayed = min(o.Members, quickMembers), min(o.Replayed, quickReplayed)
 		o.Celery, o.Builds = min(o.Celery, quickCelery), 1
 		o.Submitted, o.Steps = min(o.Submitted, quickSubmitted), min(o.Steps, quickSteps)
-		o.Purged = min(o.Purged, storage.QuickPurged)
+		o.Purged, o.Scrubbed = min(o.Purged, storage.QuickPurged), min(o.Scrubbed, storage.QuickPurged)
 	}
 	if o.Rounds < 1 {
 		return o, fmt.Errorf("-rounds %d: the number of rounds must be positive", o.Rounds)

@@ -41,6 +41,7 @@ type Options struct {
 	IDs       []int         // numbers of remembered IDs
 	SyncDelay time.Duration // added to each sync of a node
 	Purged    int64         // bytes of the store in 'purge'
+	Scrubbed  int64         // bytes of the store in 'scrub'
 }
 
 // Baseline describes the network that -pairs compares against.
