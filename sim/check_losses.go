@@ -44,7 +44,7 @@ func checkBalance(losses map[attemptName]loss, h History) (broken []Violation) {
 		switch f := strings.Fields(e.Line); {
 		case e.Line == "booted" || e.Line == noteStopping:
 			stopping[e.Machine] = e.Line == noteStopping
-		case f[0] == "rotten" || slices.Contains([]string{"disk fails", "went back", "removed", noteOlder}, e.Line):
+		case f[0] == "rotten" || slices.Contains([]string{noteDecayed, "disk fails", "went back", "removed", noteOlder}, e.Line):
 			excused[e.Machine] = true
 		case f[0] == "event" && f[1] == operationDrain:
 			excused[f[2]] = true

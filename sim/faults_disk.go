@@ -59,6 +59,7 @@ func diskFaults() []kind {
 		{faultFill, "writes use up the disk of one node or of all, and then fail", func(rng *rand.Rand, _ int, e *Event) {
 			e.Count, e.Share, e.For = rng.IntN(2), rng.Float64(), some(rng, faultHangFor)
 		}, limitDisks},
+		decayFault(),
 	}
 }
 

@@ -42,6 +42,7 @@ type machine struct {
 	vice       uint64 // how workers go wrong, packed
 	damaged    bool   // the disk holds something that nobody wrote there
 	rolledBack bool   // the disk has returned to an earlier state
+	repair     repairState
 
 	onApplied func(group string) // called when a replica applies an entry; can be nil
 

@@ -52,6 +52,7 @@ func replaceMachine(w *World, e Event) {
 		m.kill()
 	}
 	w.wiped(m)
+	w.mayDecay = true
 }
 
 // leave stops a node; when it is down, the operator deletes it.

@@ -44,7 +44,7 @@ func (w *World) replace(m *machine) {
 
 // wiped gives a machine an empty disk.
 func (w *World) wiped(m *machine) {
-	m.damaged = false
+	m.damaged, m.repair = false, repairState{}
 	m.disk.wipe()
 	m.seen(nil, "replaced")
 	w.record(m.name, m.boots, "replaced")

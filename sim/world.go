@@ -76,6 +76,8 @@ type World struct {
 	count     map[string]int // of events, by kind
 	history   History
 	taken     bool // a copy of the data was taken away
+	mayDecay  bool // only a replacement or decay took it
+	decayed   int  // servers
 	backups   []backup
 	survivors []survivors  // of nodes that were lost for good, as if they were
 	logs      Logs         // of the groups, as their replicas applied them
@@ -233,6 +235,9 @@ func (o Options) cpus(role string) int {
 // serverEnv returns the environment of the server with an index.
 func (w *World) serverEnv(index int) [][2]string {
 	env := w.nodeEnv(w.serverRole(index))
+	if w.has(faultDecay) {
+		env = append(env, [2]string{"SIM_SCRUB", "1"})
+	}
 	if zones := w.options.Zones; zones > 0 {
 		env = append(env, [2]string{"SIM_ZONE", "z" + strconv.Itoa(1+index%zones)})
 	}
@@ -263,6 +268,7 @@ func (w *World) machine(name string) *machine {
 		if m.dieInFlush && format == "sync %s" && strings.HasSuffix(args[0].(string), "state/batches") {
 			m.dieIn = 1
 		}
+		m.interruptRepair(args)
 		m.call()
 		if format == "create %s" && path.Base(args[0].(string)) == "doubt" {
 			w.record(m.name, m.boots, noteDoubts+path.Dir(args[0].(string)))
@@ -288,6 +294,7 @@ func (w *World) note(m *machine, line string) {
 	if w.blobs != nil {
 		w.blobs.note(m, line)
 	}
+	w.followRepair(m, line)
 	switch {
 	case line == "prepared":
 		w.perform()

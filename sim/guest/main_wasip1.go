@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/elasticcode/flow/internal/node"
 	"github.com/elasticcode/flow/internal/node/config"
+	"github.com/elasticcode/flow/internal/node/repair"
+	"github.com/elasticcode/flow/internal/node/shutdown"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -49,12 +52,16 @@ func runNode() error {
 	if os.Getenv("SIM_ZONE") != "" {
 		spreadDelay = 2 * time.Second // replicas and leaders then move within a run
 	}
+	var scrubDelay time.Duration
+	if os.Getenv("SIM_SCRUB") != "" {
+		scrubDelay = time.Second
+	}
 	n, err := node.New(config.Config{
-		Zone: os.Getenv("SIM_ZONE"), SpreadDelay: spreadDelay, External: externalCode(),
+		Zone: os.Getenv("SIM_ZONE"), SpreadDelay: spreadDelay, ScrubDelay: scrubDelay, External: externalCode(),
 		Data: "/data", Runtime: "/run", Name: os.Getenv("SIM_NAME"), Role: os.Getenv("SIM_NODE_ROLE"), Grace: grace,
 		Bind: ip, Advertise: ip, Port: basePort, Insecure: true, Join: words("SIM_JOIN"),
 		FeatureLevel: os.Getenv("SIM_FEATURES"), CPUs: int(number("SIM_CPUS")), Snapshot: number("SIM_SNAPSHOT"), Watchdog: []string{"none"}, Announce: os.Stderr,
-		Logger: slog.New(denials{slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level})}),
+		Logger: slog.New(repairs{denials{slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level})}}),
 	})
 	if err != nil {
 		return err
@@ -66,7 +73,11 @@ func runNode() error {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
 	go obey(ctx, stop)
-	return n.Run(ctx)
+	if err = n.Run(ctx); errors.Is(err, shutdown.ErrRestart) {
+		twin.Note("restarts") // the host starts a new instance
+		return nil
+	}
+	return err
 }
 
 // obey carries out the operator's orders, one after the other.
@@ -75,6 +86,8 @@ func obey(ctx context.Context, stop func()) {
 		switch order {
 		case "stop":
 			stop()
+		case "repair":
+			_, _, _ = repair.Submit("/data", "") // the operator tries again
 		case "transfer":
 			twin.Transfer(ctx)
 		}
