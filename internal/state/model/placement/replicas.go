@@ -144,7 +144,15 @@ func (p *plan) complete(actual []Server) bool {
 // settled says whether the configuration is what is due. A replica on a node
 // that is not up may be missing: it may never come, and must not be waited for.
 func (p *plan) settled(actual []Server) bool {
+	// A replica that died before it got its vote leaves the lost server that it was to replace in the
+	// configuration. That server leaves only when a further change names another successor.
+	stranded := p.index(func(r *messages.Replica) bool {
+		return r.Voter && !p.alive(r.Node) && !slices.ContainsFunc(actual, func(s Server) bool { return s.Node == r.Node && s.Voter })
+	}) >= 0
 	for _, server := range actual {
+		if stranded && !p.up(server.Node) {
+			continue
+		}
 		if !slices.ContainsFunc(p.replicas, func(r *messages.Replica) bool {
 			return r.Node == server.Node && r.Incarnation == server.Incarnation
 		}) {

@@ -336,6 +336,29 @@ func TestTwoDeadNodesOfFiveLoseTheirVotesUntilTheyReturn(t *testing.T) {
 	n.is("a* b* c* d* e* | a* b* c* | a* b* c*")
 }
 
+func TestAReplacementThatIsLostBeforeItsPromotionIsReplaced(t *testing.T) {
+	// Node b2 was to take the vote of b1. Both are gone, and b3 has joined.
+	g := Group{
+		Due:    &messages.GroupPlacement{Group: 1, Version: 9, Replicas: []*messages.Replica{{Node: "a", Voter: true}, {Node: "c", Voter: true}, {Node: "b2", Voter: true}}},
+		Actual: []Server{{Node: "a", Voter: true}, {Node: "c", Voter: true}, {Node: "b1", Voter: true}, {Node: "b2"}},
+	}
+	members := []Member{{Node: "a", Up: true}, {Node: "c", Up: true}, {Node: "b3", Up: true}}
+	if change := NextReplicas([]Group{g}, append(members, Member{Node: "b2"}), 1); change != nil {
+		t.Fatalf("b2 may still return, but the change is %v", change)
+	}
+	g.Due.Replicas = NextReplicas([]Group{g}, members, 1).GetReplicas()
+	g.Actual = append(g.Actual, Server{Node: "b3", Incarnation: 10, CaughtUp: true})
+	var voters []string
+	for _, r := range NextReplicas([]Group{g}, members, 1).GetReplicas() {
+		if r.Voter {
+			voters = append(voters, r.Node)
+		}
+	}
+	if !slices.Equal(voters, []string{"a", "c", "b3"}) {
+		t.Errorf("the voters are %v", voters)
+	}
+}
+
 func TestGroupOfUnknownConfigurationIsLeftAlone(t *testing.T) {
 	n := newNetwork(t)
 	n.join("b")
