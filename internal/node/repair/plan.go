@@ -58,15 +58,18 @@ func (p *Plan) OldFiles(dir string) string {
 // Apply turns a data directory into that of a new server. The stores must be closed. After an error or a
 // crash, it must be repeated before they are opened.
 func (p *Plan) Apply(dir string, d *identity.Directory, secretPath string) error {
-	// The ID changes first, so that not even an earlier release can start the old ID without its logs.
-	if err := d.Renew(p.Successor, p.Name, p.Network); err != nil {
-		return err
-	}
 	aside, names := p.OldFiles(dir), ownFiles
 	if p.Foreign {
 		names = append(names[:len(names):len(names)], networkFiles...)
 	}
 	if err := errors.Join(os.MkdirAll(aside, 0o700), syncDir(filepath.Dir(aside)), syncDir(dir)); err != nil {
+		return err
+	}
+	if old, err := os.ReadFile(filepath.Join(dir, "identity")); err == nil && d.Identity().Node != p.Successor {
+		_ = os.WriteFile(filepath.Join(aside, "identity"), old, 0o600) // only `flow-node recover` would need it
+	}
+	// The ID changes first, so that not even an earlier release can start the old ID without its logs.
+	if err := d.Renew(p.Successor, p.Name, p.Network); err != nil {
 		return err
 	}
 	for _, name := range names {

@@ -51,6 +51,9 @@ func TestApplyMovesOnlyWhatBelongsToTheOldServer(t *testing.T) {
 			if holds := HoldsOldFiles(dir); holds != (name == "damaged") || exists(dir, "state") || Parked(dir) != nil {
 				t.Errorf("HoldsOldFiles is %t, and Parked %v", holds, Parked(dir))
 			}
+			if old, _ := identity.Read(c.plan.OldFiles(dir)); !c.plan.Discard && (old.Node == "" || old.Node == "new") {
+				t.Errorf("the old files have the identity %+v", old)
+			}
 			who, _ := identity.Read(dir)
 			stored, _ := trust.ReadFile(secretPath)
 			plan, _ := ReadPlan(dir)
