@@ -65,7 +65,7 @@ const (
 )
 
 // quietKinds are the events that delay no keep-alives, or only those of one worker node.
-var quietKinds = []string{poolJoin, poolNotice, poolKill, poolCut, poolPause, operationResize, operationDrain, operationRecover,
+var quietKinds = []string{poolJoin, poolNotice, poolKill, poolCut, poolLink, poolPause, operationResize, operationDrain, operationRecover,
 	faultWorkerCrash, faultWorkerHang, faultWorkerSlow, faultWorkerTalk}
 
 // noteLossy is recorded in a run with buggify points, which can delay or drop keep-alives.

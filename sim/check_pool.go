@@ -62,6 +62,8 @@ func checkPool(final kv.View, h History) (broken []Violation) {
 	for _, name := range running {
 		if o, _ := model.Get(final, messages.Kind_KIND_NODE, name); o.GetStatus() != model.Up {
 			broken = append(broken, Violation{promisePool, h[len(h)-1].At, fmt.Sprintf("%s has the status %q: %s", name, o.GetStatus(), o.GetMessage())})
+		} else if servers := o.GetNode().UnreachableServers; len(servers) > 0 {
+			broken = append(broken, Violation{promiseLinks, h[len(h)-1].At, fmt.Sprintf("%s still reports the servers %v", name, servers)})
 		}
 	}
 	return broken

@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,6 +18,7 @@ const (
 	poolNotice = "pool-notice"
 	poolKill   = "pool-kill"
 	poolCut    = "pool-cut"
+	poolLink   = "pool-link"
 	poolPause  = "pool-pause"
 )
 
@@ -25,12 +27,15 @@ const (
 	maxWorkers = 16
 	// poolGrace is the --stop-grace of worker nodes. It is short, so that some calls exceed it.
 	poolGrace = 5 * time.Second
+	// poolLinkFor is how long a worker node is cut off from one server at most.
+	poolLinkFor = 45 * time.Second
 )
 
 // Lines that the world adds to a node's history.
 const (
 	noteStopping = "stopping"
-	noteSilent   = "silent " // followed by the length of the silence in nanoseconds
+	noteSilent   = "silent "   // followed by the length of the silence in nanoseconds
+	noteCutFrom  = "cut-from " // followed by a server's name, and the length of the cut in nanoseconds
 )
 
 // isWorkerNode reports whether a machine's name is that of a worker node.
@@ -59,6 +64,9 @@ func poolKinds() []kind {
 			m.kill()
 		})},
 		{poolCut, "a worker node is cut off for about as long as a timeout, in one direction or in both", drawSilence, onWorker(cutWorker)},
+		{poolLink, "a worker node is cut off from one server, in one direction or in both", func(rng *rand.Rand, _ int, e *Event) {
+			e.Worker, e.Count, e.For = rng.IntN(maxWorkers), rng.IntN(3), some(rng, poolLinkFor)
+		}, onWorker(cutFromServer)},
 		{poolPause, "a worker node is suspended for about as long as a timeout", drawSilence, onWorker(func(w *World, m *machine, e Event) {
 			if m.stallIn == 0 {
 				w.silence(m, e.For)
@@ -131,6 +139,18 @@ func drawSilence(rng *rand.Rand, _ int, e *Event) {
 func cutWorker(w *World, m *machine, e Event) {
 	w.silence(m, e.For)
 	w.cut(w.linksToServers(m.index, e.Count), e.For)
+}
+
+// cutFromServer cuts a worker node's links to one server, unless the node has a broken link already.
+func cutFromServer(w *World, m *machine, e Event) {
+	if w.options.Nodes < 2 || slices.ContainsFunc(w.linksToServers(m.index, 0), w.net.cut) {
+		return
+	}
+	length := min(e.For, time.Duration(w.until-w.now))
+	w.silence(m, length)
+	w.record(m.name, m.boots, fmt.Sprintf("%s%s %d", noteCutFrom, w.machines[e.Node].name, length))
+	other := func(l link) bool { return l != link{m.index, e.Node} && l != link{e.Node, m.index} }
+	w.cut(slices.DeleteFunc(w.linksToServers(m.index, e.Count), other), length)
 }
 
 func (w *World) silence(m *machine, d time.Duration) {

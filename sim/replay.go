@@ -152,7 +152,7 @@ func checkLogs(logs Logs, h History) (broken []Violation, notes History) {
 		broken = append(broken, checkClocks(r.done, h)...)
 		broken = append(broken, checkErasures(r, h)...)
 		if group == messages.Meta {
-			broken = append(broken, checkPool(r.state, h)...)
+			broken = append(append(broken, checkPool(r.state, h)...), checkLinks(r.done, h)...)
 			continue
 		}
 		notes = append(notes, claimNotes(r.done)...)

@@ -25,6 +25,9 @@ type Event struct {
 }
 
 func (e Event) String() string {
+	if e.Kind == poolLink {
+		return fmt.Sprintf("%s worker %d server n%d for %s count %d", e.Kind, e.Worker, e.Node+1, e.For, e.Count)
+	}
 	if isPoolKind(e.Kind) {
 		return fmt.Sprintf("%s worker %d for %s count %d", e.Kind, e.Worker, e.For, e.Count)
 	}
