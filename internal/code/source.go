@@ -182,6 +182,7 @@ func (s *Source) prepare(ctx context.Context, p *messages.Processor, progress fu
 	e := messages.Environment{Language: c.Module.Language, Dir: c.Dir, Commit: c.Commit, Module: c.Module.Name, Notes: c.Notes}
 	e.Debug = s.debugSession(p, c.Commit)
 	e.EarlyVariables = p.GetCommitLevel() >= messages.LevelEarlyVariables
+	e.EarlySecrets = p.GetCommitLevel() >= messages.LevelEarlySecrets
 	if table := c.Module.Table; table != nil {
 		e.Edition, e.Root, e.Concurrency = table.Edition, path.Dir(table.File), int(table.Concurrency)
 	}

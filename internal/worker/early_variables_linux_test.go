@@ -2,9 +2,11 @@ package worker
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -47,6 +49,31 @@ func TestPythonStartsWithTheVariablesOfANewCommit(t *testing.T) {
 	t.Parallel()
 	for _, early := range []bool{true, false} {
 		checkEarlyPython(t, launcher(t, Limits{}), early, func(*messages.Environment) {})
+	}
+}
+
+func TestPythonStartsWithTheSecretsThatConfigureIt(t *testing.T) {
+	t.Parallel()
+	for _, early := range []bool{true, false} {
+		checkEarlyPython(t, launcher(t, Limits{}), early, func(env *messages.Environment) {
+			env.Env, env.EarlySecrets = nil, early
+			maps.Copy(env.Variables, map[string]string{"TZ": "ODD-0:07", "PYTHONPATH": "lib", "PYTHONHASHSEED": "random"})
+		})
+	}
+}
+
+func TestOnlyNewCommitsStartWithSecretsAndNeverWithCredentials(t *testing.T) {
+	env := messages.Environment{EarlyVariables: true, Variables: map[string]string{}}
+	early := []string{"LC_ALL=x", "LD_LIBRARY_PATH=x", "NODE_OPTIONS=x", "PYTHONUTF8=x", "TZ=x"}
+	for _, v := range append([]string{"PATH", "FLOW_TOKEN", "DB_URL", "NODE_AUTH_TOKEN", "LD_SDK_KEY", "PYTHONANYWHERE_TOKEN", "TZ_KEY"}, early...) {
+		env.Variables[strings.TrimSuffix(v, "=x")] = "x"
+	}
+	if got := earlyVariables(env); len(got) > 0 {
+		t.Errorf("an older commit starts with %v", got)
+	}
+	env.EarlySecrets = true
+	if got := slices.Sorted(slices.Values(earlyVariables(env))); !slices.Equal(got, early) {
+		t.Errorf("a new commit starts with %v", got)
 	}
 }
 

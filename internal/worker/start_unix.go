@@ -290,8 +290,7 @@ func environment(own []string, interpreter string, m mark) []string {
 	for _, v := range own {
 		name, value, _ := strings.Cut(v, "=")
 		switch {
-		case strings.HasPrefix(name, "FLOW_"), name == "PYTHONPATH", name == "PYTHONHOME", name == "PYTHONSTARTUP", name == "VIRTUAL_ENV",
-			name == "NODE_OPTIONS", name == "NODE_PATH":
+		case strings.HasPrefix(name, "FLOW_"), RedirectsInterpreter(name):
 		case name == "PATH":
 			path = string(os.PathListSeparator) + value
 		default:

@@ -40,6 +40,8 @@ func (w Workers) equipShared(ctx context.Context, env *messages.Environment) (ma
 		if e = w.pools.use(env.Sharing.Code, fresh); e != fresh {
 			end()
 		}
+	} else {
+		w.addNamed(env)
 	}
 	code := env.Sharing.Code
 	env.Variables, env.Files, env.Closed = e.variables, e.files, e.closed

@@ -70,6 +70,7 @@ func (i installedSource) Prepare(_ context.Context, p *messages.Processor, _ fun
 	}
 	e.Env, e.Secrets, e.SecretFiles = unsetHere(slices.Concat(e.Env, p.Env)), unsetHere(p.Secrets), unsetHere(p.SecretFiles)
 	e.AppPrefix, e.EarlyVariables = p.AppPrefix, true
+	e.EarlySecrets = p.CommitLevel >= messages.LevelEarlySecrets
 	e.Root = "" // functions run in the node's directory, wherever the table is
 	return e, nil
 }

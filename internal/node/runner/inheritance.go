@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/access"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -31,6 +32,18 @@ func variableFilter(c config.Config, p *host.Place, trusts func() bool) func(nam
 		}
 		return slices.ContainsFunc(patterns, func(pattern string) bool { return access.Matches(strings.TrimSpace(pattern), name) })
 	}
+}
+
+// namedVariables returns the variables that --worker-env lists by their full names and that workers do not
+// inherit otherwise, because they would make an interpreter load the node's own code.
+func namedVariables(c config.Config) (variables []string) {
+	for _, name := range c.WorkerEnv {
+		name = strings.TrimSpace(name)
+		if value, set := os.LookupEnv(name); set && worker.RedirectsInterpreter(name) {
+			variables = append(variables, name+"="+value)
+		}
+	}
+	return variables
 }
 
 // hasSecret reports whether the network has a secret. The node may have received it after starting.

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/cluster/trust"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/host"
+	"github.com/elasticcode/flow/messages"
 )
 
 // This must hold even though the node learns the access mode only when it joins.
@@ -37,5 +39,21 @@ func TestClosedNetworkWithholdsVariables(t *testing.T) {
 func TestIsolatedBuildsInheritTheCAsOfNodeJS(t *testing.T) {
 	if !variableFilter(config.Config{}, nil, nil)("NODE_EXTRA_CA_CERTS", true) {
 		t.Error("the variable is withheld")
+	}
+}
+
+func TestNewCommitsReceiveTheInterpreterVariablesThatWorkerEnvNames(t *testing.T) {
+	t.Setenv("PYTHONPATH", "node")
+	t.Setenv("NODE_OPTIONS", "node")
+	t.Setenv("FLOW_KEY", "node")
+	w := Workers{named: namedVariables(config.Config{WorkerEnv: []string{" PYTHONPATH", "NODE_*", "FLOW_KEY"}})}
+	for want, env := range map[string]messages.Environment{
+		"[PYTHONPATH=node PYTHONPATH=own]": {EarlySecrets: true, Env: []string{"PYTHONPATH=own"}},
+		"[A=old]":                          {Env: []string{"A=old"}},
+		"[A=container]":                    {EarlySecrets: true, Env: []string{"A=container"}, Container: &messages.Container{}},
+	} {
+		if _, err := w.equip(t.Context(), &env); err != nil || fmt.Sprint(env.Env) != want {
+			t.Errorf("got %v and %v, want %s", env.Env, err, want)
+		}
 	}
 }

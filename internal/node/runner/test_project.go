@@ -65,6 +65,7 @@ func prepareTestProject(ctx context.Context, p *messages.Processor) (messages.En
 		return messages.Environment{}, err
 	}
 	app.Commit, app.Env, app.EarlyVariables = relayedCommit, p.Env, true
+	app.EarlySecrets = true
 	app.AppOptions = []string{worker.TestOption}
 	return app.Environment, nil
 }

@@ -3,6 +3,7 @@ package runner
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -46,6 +47,8 @@ type Workers struct {
 	templates *worker.Launcher
 	// ownProgram is set on an external node with a Go program.
 	ownProgram bool
+	// named has the node's variables that --worker-env lists by their full names, as VARIABLE=VALUE.
+	named []string
 
 	pools *equipments
 }
@@ -62,6 +65,7 @@ func (w Workers) Shared(processor string) (all []agent.SharedProcess) {
 
 // equip gives a worker that is about to start its secrets and its token. end takes the token back.
 func (w Workers) equip(ctx context.Context, env *messages.Environment) (end func(), err error) {
+	w.addNamed(env)
 	if w.Variables == nil {
 		return func() {}, nil
 	}
@@ -82,6 +86,13 @@ func (w Workers) equip(ctx context.Context, env *messages.Environment) (end func
 	env.Variables["FLOW_TOKEN"], end = w.Token(env.Processor, shared)
 	env.Closed = true
 	return end, nil
+}
+
+// addNamed gives a worker the variables that --worker-env names. The processor's own values win.
+func (w Workers) addNamed(env *messages.Environment) {
+	if env.EarlySecrets && env.Container == nil {
+		env.Env = slices.Concat(w.named, env.Env)
+	}
 }
 
 func newWorkers(start startWorker) Workers {

@@ -1,6 +1,9 @@
 package model
 
-import "github.com/elasticcode/flow/messages"
+import (
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/messages"
+)
 
 // setCommitLevel records the feature level at which a processor's commit was deployed. A commit that is
 // pending, serving or the previous one keeps its level, because durable calls may be pinned to it.
@@ -19,4 +22,22 @@ func (c *change) setCommitLevel(old *messages.Object, p *messages.Processor) {
 			return
 		}
 	}
+}
+
+// versionLevel returns the commit level of an external node's version. A known version keeps its level.
+// An unknown version that runs only pinned calls may be of any age, so it gets the lowest level.
+func versionLevel(view kv.View, e *messages.ExternalCode) uint32 {
+	level := FeatureLevel(view)
+	if level < messages.LevelEarlySecrets {
+		return messages.LevelExternal
+	}
+	for _, v := range storedVersions(view, e.Processor).Versions {
+		if v.Code.Commit == e.Version {
+			return v.Code.CommitLevel
+		}
+	}
+	if e.PinnedOnly {
+		return messages.LevelExternal
+	}
+	return level
 }

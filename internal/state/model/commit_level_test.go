@@ -3,6 +3,8 @@ package model
 import (
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -34,4 +36,27 @@ func TestACommitKeepsTheLevelAtWhichItWasDeployed(t *testing.T) {
 	want("the previous commit", "p", 0)
 	w.do(processor("new", 1, "f"))
 	want("a new processor", "new", level)
+}
+
+func TestAnExternalVersionKeepsTheLevelAtWhichItArrived(t *testing.T) {
+	const before, level = messages.LevelExternal, messages.LevelEarlySecrets
+	w := withExternal(t)
+	start := func(node string, want uint32) {
+		t.Helper()
+		up := externalUp(node)
+		up.Node.FeatureLevel = level
+		for _, command := range []proto.Message{up, loaded(node, w.manifest(1, "a.f"))} {
+			w.do(command)
+			if got := asSeenBy(w.state, w.get(messages.Kind_KIND_NODE, node)).GetProcessor().CommitLevel; got != want {
+				t.Errorf("after %T, node %s has level %d, want %d", command, node, got, want)
+			}
+		}
+	}
+	start("v1-a", before)
+	w.do(supporting("a", 2, level))
+	w.do(&messages.RaiseFeatureLevel{Level: level})
+	start("v1-b", before)
+	start("v2-a", level)
+	start("v2-pinned", level)
+	start("v0-pinned", before)
 }

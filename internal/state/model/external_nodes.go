@@ -61,8 +61,8 @@ func (c *change) withExternalCode(op string, info *messages.NodeInfo, known *mes
 	return stored
 }
 
-func codeOfNode(e *messages.ExternalCode) *messages.Code {
-	return &messages.Code{Commit: e.Version, CommitLevel: messages.LevelExternal, App: e.App, Module: e.Module, AppOptions: e.AppOptions}
+func codeOfNode(view kv.View, e *messages.ExternalCode) *messages.Code {
+	return &messages.Code{Commit: e.Version, CommitLevel: versionLevel(view, e), App: e.App, Module: e.Module, AppOptions: e.AppOptions}
 }
 
 // hasLoaded reports whether an external node has imported its app, and its manifest was accepted.
@@ -93,7 +93,7 @@ func asSeenBy(view kv.View, node *messages.Object) *messages.Object {
 	if !current {
 		p.Strategy = placement.Balanced // a packed processor would get no spare slots
 	}
-	putVersion(p, codeOfNode(e))
+	putVersion(p, codeOfNode(view, e))
 	p.External, p.Apart, p.CanaryRun, p.ManifestRevision, o.Message = true, false, nil, e.Revision, ""
 	return o
 }

@@ -137,7 +137,7 @@ func (c *change) reportedVersion(node *messages.Object, m *messages.Manifest) *m
 
 // addVersion records a node's version as the newest. It returns why the manifest is refused, or "".
 func (c *change) addVersion(s *versionSet, node *messages.Object, m *messages.Manifest) string {
-	v := &messages.StoredVersion{Code: codeOfNode(node.GetNode().External), Arrived: c.now, FeatureLevel: node.GetNode().FeatureLevel}
+	v := &messages.StoredVersion{Code: codeOfNode(c, node.GetNode().External), Arrived: c.now, FeatureLevel: node.GetNode().FeatureLevel}
 	if refusal := c.dryRun().followVersion(clone(s.processor), v, m); refusal != nil {
 		return reasonOf(refusal)
 	}
