@@ -115,12 +115,16 @@ func (a *agent) note(c actor.Context, m *slotStatus) {
 func (a *agent) describe(now *Assignments) *messages.Report {
 	m := &messages.Report{Node: string(a.system.Node), Boot: a.config.Boot, BuildProblems: a.buildProblems(now)}
 	served := map[string]*Assignment{} // by the deployment that slots are named for
+	slots := map[string][]slotKey{}    // likewise
+	for key := range a.slots {
+		slots[key.deployment] = append(slots[key.deployment], key)
+	}
 	for i := range now.Assignments {
 		d := &now.Assignments[i]
 		if !a.mine(d) {
 			continue
 		}
-		m.Deployments = append(m.Deployments, a.describeDeployment(d))
+		m.Deployments = append(m.Deployments, a.describeDeployment(d, slots[d.Deployment.Id]))
 		served[d.Deployment.Id] = d
 	}
 	for _, o := range now.Standby {
@@ -148,7 +152,7 @@ func (a *agent) describe(now *Assignments) *messages.Report {
 	return m
 }
 
-func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
+func (a *agent) describeDeployment(d *Assignment, slots []slotKey) *messages.DeploymentReport {
 	p := d.Processor.GetProcessor()
 	r := &messages.DeploymentReport{
 		Processor: d.Processor.Id, Commit: p.ResolvedCommit, Epoch: d.Deployment.GetDeployment().GetEpoch(),
@@ -157,10 +161,8 @@ func (a *agent) describeDeployment(d *Assignment) *messages.DeploymentReport {
 	// A slot that is ready without a worker counts only once the code is known to start.
 	first := a.slots[slotKey{d.Deployment.Id, 0}]
 	starts := p.Proven || first != nil && first.status.ready && first.status.job.key == wanted
-	for key, p := range a.slots {
-		if key.deployment != d.Deployment.Id {
-			continue
-		}
+	for _, key := range slots {
+		p := a.slots[key]
 		alive++
 		if p.status.job == nil || p.status.job.key != wanted {
 			continue // it still runs other code

@@ -9,7 +9,7 @@ import (
 // Their running calls may finish wherever their slots are placed.
 func ActiveProcessors(view kv.View) map[string]bool {
 	active := map[string]bool{}
-	for _, o := range all(view, messages.Kind_KIND_PROCESSOR) {
+	for _, o := range allByID(view, messages.Kind_KIND_PROCESSOR) {
 		if o.Status != Deleting && o.Enabled && o.RequestedStatus != Stopped {
 			active[o.Id] = true
 		}

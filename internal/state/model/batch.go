@@ -10,12 +10,13 @@ import (
 // together holds the work that the changes of one entry defer until all are applied. Placing slots
 // and checking all plugs after each of a thousand changes would stall the log.
 type together struct {
-	place bool
-	wire  bool
-	gone  []*messages.Object // deleted plugs, and old versions of changed plugs
-	there []*messages.Object // added plugs, and new versions of changed plugs
-	added uint32             // plugs added so far
-	by    *messages.By       // the sender of the changes
+	place    bool
+	placeNew bool
+	wire     bool
+	gone     []*messages.Object // deleted plugs, and old versions of changed plugs
+	there    []*messages.Object // added plugs, and new versions of changed plugs
+	added    uint32             // plugs added so far
+	by       *messages.By       // the sender of the changes
 
 	records uint32 // audit records so far
 
@@ -130,6 +131,8 @@ func (c *change) settleTogether() {
 	}
 	if off.place {
 		c.place()
+	} else if off.placeNew {
+		c.placeNew()
 	}
 }
 

@@ -24,11 +24,17 @@ type change struct {
 	together *together // with others in one entry; nil: it is alone
 
 	nodes []*messages.Object // all nodes while slots are being placed; otherwise nil
+
+	networkCache
+	redeployed map[string]bool // the processors whose deployments it has changed; see isSettled
 }
 
 // save writes an object and its index keys. An object that is stored as it is
 // already stays untouched, with its version.
 func (c *change) save(o *messages.Object) {
+	if c.isStored(o) {
+		return
+	}
 	old := load(c, o.Kind, o.Id)
 	if old != nil && same(old, o) {
 		o.Version, o.Created, o.Lastupdated = old.Version, old.Created, old.Lastupdated
@@ -50,6 +56,12 @@ func (c *change) save(o *messages.Object) {
 	}
 	c.recordEndpoint(old, o)
 	c.Set(objectKey(o.Kind, o.Id), encode(o))
+}
+
+// isStored reports whether an object is stored exactly as it is, with its version.
+func (c *change) isStored(o *messages.Object) bool {
+	stored, ok := c.Get(objectKey(o.Kind, o.Id))
+	return ok && bytes.Equal(stored, encode(o))
 }
 
 // link writes an object's index keys.

@@ -129,10 +129,26 @@ func (c *change) otherMethods(o *messages.Object) []*messages.Object {
 	}
 	level := FeatureLevel(c)
 	class, _ := messages.SplitMethodAt(level, s.Function)
-	return slices.DeleteFunc(referring(c, reference{messages.Kind_KIND_PROCESSOR, s.Processor}, messages.Kind_KIND_SOCKET), func(other *messages.Object) bool {
+	return slices.DeleteFunc(c.socketsNear(s.Processor, class), func(other *messages.Object) bool {
 		otherClass, _ := messages.SplitMethodAt(level, other.GetSocket().Function)
 		return other.Id == o.Id || other.Status == Deleting || !other.GetSocket().Kind.Method() || otherClass != class
 	})
+}
+
+// socketsNear returns, by name, some of a processor's sockets, including those of a class.
+// A task's name is
+// PROCESSOR.FUNCTION, so a class's tasks are adjacent in the index of names. Older nodes do not use that
+// index, and tasks of two processors can have the same name, so the rule depends on the level.
+func (c *change) socketsNear(processor, class string) (sockets []*messages.Object) {
+	if FeatureLevel(c) < messages.LevelConcurrency {
+		return referring(c, reference{messages.Kind_KIND_PROCESSOR, processor}, messages.Kind_KIND_SOCKET)
+	}
+	name := load(c, messages.Kind_KIND_PROCESSOR, processor).GetName()
+	for _, rest := range keysBelow(c, nameKey(messages.Kind_KIND_TASK, name+"."+class+".")) {
+		sockets = append(sockets, referring(c, reference{messages.Kind_KIND_TASK, taskID(processor, class+"."+rest)}, messages.Kind_KIND_SOCKET)...)
+	}
+	sortBy(sockets, byName)
+	return sockets
 }
 
 // inheritExpiry copies a class's expiry to a new socket that has none.

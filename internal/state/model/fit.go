@@ -20,8 +20,8 @@ type fitter struct {
 }
 
 func newFitter(view kv.View) fitter {
-	f := fitter{view: view}
-	if hasSchedulers(view) {
+	f := fitter{view: caching(view)}
+	if hasSchedulers(f.view) {
 		f.schedulers = map[string]*messages.Object{}
 		for _, o := range all(view, messages.Kind_KIND_SCHEDULER) {
 			f.schedulers[o.Name] = o

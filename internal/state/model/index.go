@@ -51,6 +51,12 @@ func (c *change) reindex(old, fresh *messages.Object) {
 	if o == nil {
 		o = old
 	}
+	if d := o.GetDeployment(); d != nil {
+		if c.redeployed == nil {
+			c.redeployed = map[string]bool{}
+		}
+		c.redeployed[d.Processor] = true
+	}
 	if !slices.Contains(viewKinds, o.Kind) || !hasFleet(c) {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // FeatureLevel is what the nodes of the network may make use of.
-func FeatureLevel(view kv.View) uint32 { return network(view).GetNetwork().GetFeatureLevel() }
+func FeatureLevel(view kv.View) uint32 { return networkSettings(view).GetFeatureLevel() }
 
 // LowLevelKind returns the kind of error for a request that needs a higher feature level. Only an
 // operator can raise the level, so clients must not retry. Level 0 is the exception, because a new

@@ -9,7 +9,7 @@ import (
 
 // IsPaused reports whether the network is paused, so that it assigns no slots and fires no
 // schedules.
-func IsPaused(view kv.View) bool { return network(view).GetNetwork().GetPaused() }
+func IsPaused(view kv.View) bool { return networkSettings(view).GetPaused() }
 
 // checkNetwork validates a change to the network. All nodes must reject fields of a later level, or
 // their states would diverge.

@@ -139,7 +139,7 @@ func (c *change) createProcessor(op string, o *messages.Object, functions []*mes
 	c.save(o)
 	c.setFunctions(o, functions)
 	c.fitTargets()
-	c.place()
+	c.placeNew()
 	c.reply.Object = load(c, o.Kind, o.Id)
 	return nil
 }
@@ -153,7 +153,7 @@ func echo() *messages.Function {
 
 // processorsByAge gives all processors, the oldest first.
 func processorsByAge(view kv.View) []*messages.Object {
-	found := all(view, messages.Kind_KIND_PROCESSOR)
+	found := allByID(view, messages.Kind_KIND_PROCESSOR)
 	sortBy(found, byAge)
 	return found
 }

@@ -67,11 +67,11 @@ func Candidates(view kv.View, node messages.NodeID) []*messages.Object {
 		return slices.DeleteFunc([]*messages.Object{asSeenBy(view, host)}, func(o *messages.Object) bool { return o == nil })
 	}
 	fit, placed := newFitter(view), map[string]bool{}
-	for _, d := range referring(view, reference{host.Kind, host.Id}, messages.Kind_KIND_DEPLOYMENT) {
-		placed[d.GetDeployment().Processor] = true
+	for _, id := range keysBelow(view, path(referrers, host.Kind.Word(), host.Id, messages.Kind_KIND_DEPLOYMENT.Word(), "")) {
+		placed[id] = true
 	}
 	ids := slices.DeleteFunc(keysBelow(view, objectKey(messages.Kind_KIND_PROCESSOR, "")), func(id string) bool {
-		return !placed[id] && !standsBy(view, id, node)
+		return !placed[deploymentID(id, host.Id)] && !standsBy(view, id, node)
 	})
 	found := loadAll(view, messages.Kind_KIND_PROCESSOR, ids)
 	sortBy(found, byAge)

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,17 +24,16 @@ func (c *change) report(m *messages.Report) *messages.Error {
 	if refusal := c.reportedVersion(node, m.VersionManifest); refusal != nil {
 		return refusal
 	}
+	reports := map[string]*messages.DeploymentReport{}
+	for _, r := range slices.Backward(m.Deployments) { // the first report of a processor counts
+		reports[r.Processor] = r
+	}
 	gaveUp, moves := false, c.setBuildProblems(node.Id, m.BuildProblems)
 	for _, deployment := range referring(c, reference{node.Kind, node.Id}, messages.Kind_KIND_DEPLOYMENT) {
 		processor := load(c, messages.Kind_KIND_PROCESSOR, deployment.GetDeployment().Processor)
-		i := slices.IndexFunc(m.Deployments, func(r *messages.DeploymentReport) bool { return r.Processor == processor.Id })
 		proven := processor.GetProcessor().Proven
-		if i < 0 {
-			c.reported(deployment, processor, &messages.DeploymentReport{})
-		} else {
-			c.reported(deployment, processor, m.Deployments[i])
-		}
-		c.settle(processor)
+		c.reported(deployment, processor, cmp.Or(reports[processor.Id], &messages.DeploymentReport{}))
+		c.settleIfChanged(processor)
 		gaveUp = c.giveUp(processor) || gaveUp
 		moves = moves || proven != processor.GetProcessor().Proven && len(unbuiltNodes(c)[processor.Id]) > 0
 	}

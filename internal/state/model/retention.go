@@ -19,10 +19,7 @@ type keeping interface {
 // retention is what holds for a socket: what it says itself, then what its queue
 // says, then the network. nil: none of them says anything.
 func retention(view kv.View, s *messages.Socket, q *messages.Queue) *messages.Retention {
-	var n *messages.Network
-	if id, _, ok := Network(view); ok {
-		n = load(view, messages.Kind_KIND_NETWORK, id).GetNetwork()
-	}
+	n := networkSettings(view)
 	r := &messages.Retention{
 		Age:       cmp.Or(s.GetKeepAge(), q.GetKeepAge(), n.GetKeepAge()),
 		Calls:     cmp.Or(s.GetKeepCalls(), q.GetKeepCalls(), n.GetKeepCalls()),

@@ -65,12 +65,15 @@ func Serving(o *messages.Object) (serving *messages.Object, pending bool) {
 // UpdateFailed says that code that is asked for was tried wherever it was to be,
 // and does not start: what ran before runs on.
 func UpdateFailed(view kv.View, o *messages.Object) bool {
-	deployments := sampleDeployments(view, o)
-	tried := func(d *messages.Object) bool { return d.GetDeployment().NextStatus == Failed }
 	if o.GetProcessor().GetCanaryRun().GetState() == messages.CanaryRejected {
 		return true
 	}
-	return o.GetProcessor().GetServing() != nil && len(deployments) > 0 && !slices.ContainsFunc(deployments, func(d *messages.Object) bool { return !tried(d) })
+	if o.GetProcessor().GetServing() == nil {
+		return false
+	}
+	deployments := sampleDeployments(view, o)
+	tried := func(d *messages.Object) bool { return d.GetDeployment().NextStatus == Failed }
+	return len(deployments) > 0 && !slices.ContainsFunc(deployments, func(d *messages.Object) bool { return !tried(d) })
 }
 
 // stage keeps the functions of code that does not serve yet.

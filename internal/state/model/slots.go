@@ -40,6 +40,35 @@ func (c *change) place() {
 		c.together.place = true
 		return
 	}
+	c.placeSlots(c.settle)
+}
+
+// placeNew is place after the only change was a new processor, which affects the others only through
+// their deployments and targets.
+func (c *change) placeNew() {
+	if c.together != nil {
+		c.together.placeNew = true
+		return
+	}
+	c.placeSlots(c.settleIfChanged)
+}
+
+func (c *change) settleIfChanged(o *messages.Object) {
+	if !c.isSettled(o) {
+		c.settle(o)
+	}
+}
+
+// isSettled reports whether a processor is simply running, and the command has changed neither it nor
+// its deployments. It is false below LevelConcurrency, because older nodes settle all processors.
+func (c *change) isSettled(o *messages.Object) bool {
+	p := o.GetProcessor()
+	return FeatureLevel(c) >= messages.LevelConcurrency && o.Status == Running && o.Message == "" && p.Serving == nil && !p.RunsExternally() &&
+		o.Version != c.index && !c.redeployed[o.Id] && c.isStored(o)
+}
+
+// placeSlots updates the deployments, and then calls settle for each processor.
+func (c *change) placeSlots(settle func(*messages.Object)) {
 	processors := processorsByAge(c)
 	var hosts []placement.Host
 	paused, fit := IsPaused(c), newFitter(c)
@@ -76,7 +105,7 @@ func (c *change) place() {
 	c.deploy(current, place(scheduler(c).GetScheduler().GetStrategy(), hosts, wants, shares))
 	c.keep(processors, current)
 	for _, o := range processors {
-		c.settle(o)
+		settle(o)
 	}
 }
 

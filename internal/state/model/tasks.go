@@ -11,8 +11,9 @@ import (
 // checkFunctions refuses functions that cannot be the tasks of a processor:
 // two of one name, or one gone that sockets still lead to.
 func (c *change) checkFunctions(op string, processor *messages.Object, functions []*messages.Function) *messages.Error {
+	first := functionsByName(functions)
 	for i, f := range functions {
-		if f.Name == "" || slices.ContainsFunc(functions[:i], func(g *messages.Function) bool { return g.Name == f.Name }) {
+		if f.Name == "" || first[f.Name] != i {
 			return messages.Errorf(messages.Invalid, op, processor.Name, "%s", storedtext.FunctionName.At(FeatureLevel(c), f.Name))
 		}
 		if err := f.CheckWebhook(); err != nil && FeatureLevel(c) >= messages.LevelWebhooks {
@@ -39,6 +40,15 @@ func (c *change) checkFunctions(op string, processor *messages.Object, functions
 	return nil
 }
 
+// functionsByName returns the position of the first function with each name.
+func functionsByName(functions []*messages.Function) map[string]int {
+	positions := make(map[string]int, len(functions))
+	for i, f := range slices.Backward(functions) {
+		positions[f.Name] = i
+	}
+	return positions
+}
+
 func functionNames(functions []*messages.Function) []string {
 	var out []string
 	for _, f := range functions {
@@ -50,8 +60,10 @@ func functionNames(functions []*messages.Function) []string {
 
 // vanished gives the tasks of a processor whose function is gone.
 func (c *change) vanished(processor *messages.Object, functions []*messages.Function) []*messages.Object {
+	positions := functionsByName(functions)
 	return slices.DeleteFunc(c.tasks(processor.Id), func(task *messages.Object) bool {
-		return slices.ContainsFunc(functions, func(f *messages.Function) bool { return f.Name == task.GetTask().Function })
+		_, remains := positions[task.GetTask().Function]
+		return remains
 	})
 }
 
@@ -134,14 +146,21 @@ func (c *change) removeTask(task *messages.Object) {
 // taskOf finds the task of a processor that a person means: by the function's
 // name, or by the task's name or id.
 func (c *change) taskOf(op, subject string, processor *messages.Object, name string) (*messages.Object, *messages.Error) {
-	tasks := c.tasks(processor.Id)
+	// Each name of a task ends with its function, from which its ID is derived.
+	ids := []string{name}
+	for function, more := name, true; more; _, function, more = strings.Cut(function, ".") {
+		ids = append(ids, taskID(processor.Id, function))
+	}
+	found := slices.DeleteFunc(loadAll(c, messages.Kind_KIND_TASK, ids), func(o *messages.Object) bool {
+		task := o.GetTask()
+		return task.GetProcessor() != processor.Id || !slices.Contains([]string{task.Function, o.Name, o.Id, task.Module + "." + task.Function}, name)
+	})
+	if len(found) > 0 {
+		return slices.MinFunc(found, byName), nil
+	}
 	var functions []string
-	for _, task := range tasks {
-		function := task.GetTask().Function
-		if name == function || name == task.Name || name == task.Id || name == task.GetTask().Module+"."+function {
-			return task, nil
-		}
-		functions = append(functions, function)
+	for _, task := range c.tasks(processor.Id) {
+		functions = append(functions, task.GetTask().Function)
 	}
 	if name == "" {
 		return nil, messages.Errorf(messages.Invalid, op, subject, "no function was specified").
