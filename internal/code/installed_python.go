@@ -14,6 +14,7 @@ import (
 
 	tables "github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/internal/code/python"
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -85,7 +86,7 @@ func locate(ctx context.Context, python, dir, name string) (places []string, err
 	command.Dir, command.Stderr = dir, &complaint
 	out, err := command.Output()
 	if err != nil {
-		return nil, fmt.Errorf("cannot run %s: %w: %.500s", python, err, bytes.TrimSpace(complaint.Bytes()))
+		return nil, fmt.Errorf("cannot run %s: %w: %.500s", python, timeout.Explain(ctx, err), bytes.TrimSpace(complaint.Bytes()))
 	}
 	for i, place := range strings.Split(string(out), "\x00") {
 		if i%2 == 1 && !slices.Contains(places, place) {

@@ -21,9 +21,10 @@ var layers = []layer{
 	{name: "messages", folders: "messages"},
 	{name: "kv", folders: "internal/state/kv"},
 	{name: "plant", folders: "internal/fault/plant"},
-	{name: "goroutines", folders: "internal/conc/wake internal/conc/pool internal/conc/batch internal/fault/buggify"},
+	{name: "goroutines", folders: "internal/conc/wake internal/conc/pool internal/conc/batch internal/conc/timeout internal/fault/buggify"},
 	{name: "embedded", folders: "sdk/python sdk/typescript internal/worker/python"},
 	{name: "testports", folders: "internal/testports"},
+	{name: "advice", folders: "internal/repotest/advice"},
 
 	// Every replica computes these. See TestPurePackagesArePure.
 	{name: "codec", folders: "internal/state/partition/state/codec", imports: "messages kv"},
@@ -35,7 +36,7 @@ var layers = []layer{
 		internal/code/project internal/code/pydef internal/code/storedrepo internal/connectors/builtin/catalog`},
 	{name: "gosdk", folders: "internal/code/gosdk", imports: "messages"},
 	{name: "discovery", folders: "internal/discovery", imports: "messages"},
-	{name: "blob", folders: "internal/blob", imports: "messages plant"},
+	{name: "blob", folders: "internal/blob", imports: "messages plant goroutines"},
 	{name: "broker", folders: "internal/connectors/broker", imports: "messages"},
 	{name: "expr", folders: "internal/connectors/expr", imports: "messages", inTests: "state"},
 	{name: "query", folders: "internal/node/query", imports: "messages kv records state"},
@@ -61,9 +62,9 @@ var layers = []layer{
 	{name: "sim", folders: "sim", imports: "*"},
 	{name: "bench", folders: "cmd/bench", imports: "*"},
 	{name: "ui", folders: "ui", imports: "messages"},
-	{name: "flow-node", folders: "cmd/node", imports: "messages blob bucket restore node ui"},
 	// flowcli reaches a network only through the client, so other programs can do all that it does.
 	{name: "flowcli", folders: "cmd/flowcli", imports: "messages embedded formats gosdk discovery blob code client archive bucket restore"},
+	{name: "flow-node", folders: "cmd/node", imports: "messages blob bucket restore node ui", inTests: "advice flowcli"},
 	{name: "sim-command", folders: "cmd/sim", imports: "plant sim"},
 	{name: "dist", folders: "cmd/dist", imports: "embedded"},
 	{name: "examples", folders: "examples", imports: "messages client"},

@@ -81,6 +81,15 @@ type Interrupted struct{ Cause error }
 func (i Interrupted) Error() string { return "interrupted" }
 func (i Interrupted) Unwrap() error { return i.Cause }
 
+// TimedOut is the error of a command whose --timeout expired before the network responded.
+type TimedOut struct {
+	Cause error
+	Limit string
+}
+
+func (t TimedOut) Error() string { return t.Cause.Error() }
+func (t TimedOut) Unwrap() error { return t.Cause }
+
 // PrintError prints an error and its hint to stderr.
 func (c *CLI) PrintError(err error) {
 	reason, hint := SplitError(err)
@@ -102,6 +111,10 @@ func SplitError(err error) (reason, hint string) {
 	if errors.As(err, &stop) {
 		_, hint = SplitError(stop.Cause)
 		return stop.Error(), hint
+	}
+	if late, ok := errors.AsType[TimedOut](err); ok {
+		reason, hint = SplitError(late.Cause)
+		return reason + " (--timeout " + late.Limit + ")", hint
 	}
 	var h command.Hinted
 	if errors.As(err, &h) {

@@ -313,7 +313,7 @@ func TestANodeThatDoesNotAnswerInTime(t *testing.T) {
 		<-over
 		return nil, messages.Errorf(messages.Unavailable, "run", doThis, "too late")
 	}
-	complains(t, s.run("run", doThis, "--no-wait", "--timeout", "50ms", "--id", "mine"), 6, "timed out waiting for a response", "--id mine")
+	complains(t, s.run("run", doThis, "--no-wait", "--timeout", "50ms", "--id", "mine"), 6, "timed out waiting for a response (--timeout 50ms)", "--id mine")
 }
 
 func TestWhatTheNetworkSaysToDoComesFirst(t *testing.T) {

@@ -43,6 +43,9 @@ func Run(ctx context.Context, args []string, w cli.System) int {
 	if ctx.Err() != nil {
 		err = cli.Interrupted{Cause: half(verb, err)}
 	}
+	if errors.Is(err, context.DeadlineExceeded) && !errors.As(err, new(*messages.Error)) && verb != nil && verb.Flags().Changed("timeout") {
+		err = cli.TimedOut{Cause: err, Limit: command.FlagText(verb.Flags(), "timeout")}
+	}
 	if !errors.As(err, new(auth.DeniedSilently)) {
 		c.PrintError(err)
 	}

@@ -183,7 +183,7 @@ func Annotate(ctx context.Context, err error, op, subject string) error {
 	case ctx.Err() != nil:
 		return fmt.Errorf("%s %s: %w", op, subject, err)
 	case errors.Is(err, context.DeadlineExceeded):
-		return messages.Errorf(messages.Unavailable, op, subject, "the network did not respond in time").
+		return messages.Errorf(messages.Unavailable, op, subject, "the network did not respond in time (default limit %v)", Patience).
 			WithHint("run `flowcli network` to check for nodes that are down; it is safe to retry with the same idempotency key")
 	default:
 		return fmt.Errorf("%s %s: %w", op, subject, err)

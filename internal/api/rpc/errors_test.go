@@ -76,7 +76,7 @@ func TestErrorsOfTheClusterNameWhatWasAttempted(t *testing.T) {
 	}{
 		{messages.Errorf(messages.Exhausted, "", "", "the mailbox is full"), "run socket s: the mailbox is full"},
 		{messages.Errorf(messages.Exhausted, "enqueue", "call c", "the mailbox is full"), "enqueue call c: the mailbox is full"},
-		{limited.Err(), "run socket s: the network did not respond in time; run `flowcli network` to check for nodes that are down; it is safe to retry with the same idempotency key"},
+		{limited.Err(), "run socket s: the network did not respond in time (default limit 30s); run `flowcli network` to check for nodes that are down; it is safe to retry with the same idempotency key"},
 	} {
 		if got := Annotate(t.Context(), test.err, "run", "socket s"); got.Error() != test.want {
 			t.Errorf("%v: %v", test.err, got)

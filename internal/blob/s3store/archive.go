@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/elasticcode/flow/internal/blob"
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages/sinkurl"
 )
 
@@ -61,7 +62,7 @@ func (b *bucket) Create(ctx context.Context, key string, data io.Reader) error {
 	all := bytes.NewReader(first.Bytes())
 	ctx, cancel := withTimeFor(ctx, all.Size())
 	defer cancel()
-	return describe(PutObject(ctx, b.client, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key), IfNoneMatch: aws.String("*")}, all, all.Size()))
+	return timeout.Explain(ctx, describe(PutObject(ctx, b.client, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key), IfNoneMatch: aws.String("*")}, all, all.Size())))
 }
 
 // createInParts uploads the part in buffer, and then the rest of the data.
@@ -72,7 +73,7 @@ func (b *bucket) createInParts(ctx context.Context, key string, buffer *bytes.Bu
 			sending, cancel := withTimeFor(ctx, p.size)
 			tag, err := b.sendPart(sending, key, p, bytes.NewReader(buffer.Bytes()))
 			cancel()
-			if err = cmp.Or(describe(err), requireETag(tag)); err != nil {
+			if err = cmp.Or(timeout.Explain(sending, describe(err)), requireETag(tag)); err != nil {
 				return nil, err
 			}
 			parts = append(parts, types.CompletedPart{ETag: tag, PartNumber: &p.number})

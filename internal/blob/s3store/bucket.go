@@ -18,6 +18,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/elasticcode/flow/internal/blob"
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages/sinkurl"
 )
 
@@ -93,10 +94,10 @@ func (b *body) Close() error {
 }
 
 func (b *bucket) Delete(ctx context.Context, key string) error {
-	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
+	ctx, cancel := timeout.After(ctx, idleTimeout)
 	defer cancel()
 	_, err := b.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &b.name, Key: b.key(key)})
-	return describe(err)
+	return timeout.Explain(ctx, describe(err))
 }
 
 func (b *bucket) List(ctx context.Context, prefix string, visit func(key string)) error {
@@ -106,11 +107,11 @@ func (b *bucket) List(ctx context.Context, prefix string, visit func(key string)
 // eachPage calls visit for each page of a listing, until it returns false.
 func (b *bucket) eachPage(ctx context.Context, request *s3.ListObjectsV2Input, visit func(*s3.ListObjectsV2Output) bool) error {
 	for pages := s3.NewListObjectsV2Paginator(b.client, request); pages.HasMorePages(); {
-		ctx, cancel := context.WithTimeout(ctx, idleTimeout)
+		ctx, cancel := timeout.After(ctx, idleTimeout)
 		page, err := pages.NextPage(ctx)
 		cancel()
 		if err != nil || !visit(page) {
-			return describe(err)
+			return timeout.Explain(ctx, describe(err))
 		}
 	}
 	return nil

@@ -10,6 +10,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/elasticcode/flow/internal/conc/timeout"
 )
 
 const (
@@ -31,8 +33,9 @@ func (b *bucket) Read(ctx context.Context, key string) (io.ReadCloser, error) {
 
 // getFrom requests an object from an offset on. Reads of its body fail if the store is idle.
 func (b *bucket) getFrom(ctx context.Context, key string, offset int64) (*s3.GetObjectOutput, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	idle := time.AfterFunc(idleTimeout, cancel)
+	ctx, stop := context.WithCancelCause(ctx)
+	cancel := func() { stop(nil) }
+	idle := time.AfterFunc(idleTimeout, func() { stop(timeout.Exceeded(idleTimeout)) })
 	defer idle.Stop()
 	request := &s3.GetObjectInput{Bucket: &b.name, Key: b.key(key)}
 	if offset > 0 {
@@ -40,8 +43,8 @@ func (b *bucket) getFrom(ctx context.Context, key string, offset int64) (*s3.Get
 	}
 	object, err := b.client.GetObject(ctx, request)
 	if err != nil {
-		cancel()
-		return nil, describe(err)
+		defer cancel()
+		return nil, timeout.Explain(ctx, describe(err))
 	}
 	object.Body = &body{object.Body, idle, cancel}
 	if offset > 0 && object.ContentRange == nil {

@@ -15,6 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/elasticcode/flow/internal/conc/timeout"
 )
 
 const (
@@ -27,7 +29,7 @@ const (
 
 // withTimeFor limits a request that writes the given number of bytes.
 func withTimeFor(ctx context.Context, size int64) (context.Context, context.CancelFunc) {
-	return context.WithTimeout(ctx, idleTimeout+time.Duration(size/slowestRate)*time.Second)
+	return timeout.After(ctx, idleTimeout+time.Duration(size/slowestRate)*time.Second)
 }
 
 func requireETag(tag *string) error {
@@ -46,7 +48,7 @@ func (b *bucket) Put(ctx context.Context, key string, data io.ReaderAt, size int
 	}
 	ctx, cancel := withTimeFor(ctx, size)
 	defer cancel()
-	return describe(PutObject(ctx, b.client, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key)}, data, size))
+	return timeout.Explain(ctx, describe(PutObject(ctx, b.client, &s3.PutObjectInput{Bucket: &b.name, Key: b.key(key)}, data, size)))
 }
 
 // digest returns the Content-MD5 of a range, with which the store rejects a body that was damaged in
@@ -73,7 +75,7 @@ func (b *bucket) Copy(ctx context.Context, from, to string, size int64) error {
 	defer cancel()
 	out, err := b.client.CopyObject(ctx, &s3.CopyObjectInput{Bucket: &b.name, Key: b.key(to), CopySource: &source})
 	if err != nil || out.CopyObjectResult == nil {
-		return cmp.Or(describe(err), errNotS3)
+		return cmp.Or(timeout.Explain(ctx, describe(err)), errNotS3)
 	}
 	return requireETag(out.CopyObjectResult.ETag)
 }
@@ -101,7 +103,7 @@ func (b *bucket) multipart(ctx context.Context, key string, size, minPart int64,
 				p := part{upload, int32(i + 1), i * each, min(each, size-i*each)}
 				tag, err := send(ctx, p)
 				parts[i] = types.CompletedPart{ETag: tag, PartNumber: &p.number}
-				return cmp.Or(describe(err), requireETag(tag))
+				return cmp.Or(timeout.Explain(ctx, describe(err)), requireETag(tag))
 			})
 		}
 		return parts, cmp.Or(senders.Wait(), ctx.Err())
@@ -120,11 +122,11 @@ func (b *bucket) sendPart(ctx context.Context, key string, p part, data io.Reade
 
 // upload starts a multipart upload, and completes it with the parts that send writes.
 func (b *bucket) upload(ctx context.Context, key string, ifNoneMatch *string, send func(upload *string) ([]types.CompletedPart, error)) (err error) {
-	creating, cancel := context.WithTimeout(ctx, idleTimeout)
+	creating, cancel := timeout.After(ctx, idleTimeout)
 	defer cancel()
 	upload, err := b.client.CreateMultipartUpload(creating, &s3.CreateMultipartUploadInput{Bucket: &b.name, Key: b.key(key)})
 	if err != nil {
-		return describe(err)
+		return timeout.Explain(creating, describe(err))
 	}
 	defer func() {
 		if err != nil {
@@ -138,12 +140,12 @@ func (b *bucket) upload(ctx context.Context, key string, ifNoneMatch *string, se
 	if err != nil {
 		return err
 	}
-	completing, stop := context.WithTimeout(ctx, completeTimeout)
+	completing, stop := timeout.After(ctx, completeTimeout)
 	defer stop()
 	out, err := b.client.CompleteMultipartUpload(completing, &s3.CompleteMultipartUploadInput{Bucket: &b.name, Key: b.key(key), UploadId: upload.UploadId,
 		MultipartUpload: &types.CompletedMultipartUpload{Parts: parts}, IfNoneMatch: ifNoneMatch})
 	if err != nil {
-		return describe(err)
+		return timeout.Explain(completing, describe(err))
 	}
 	return requireETag(out.ETag)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/go-git/go-git/v5/plumbing/transport"
 
 	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -105,7 +106,7 @@ func (m *Mirror) remote() []string {
 // SSH configuration applies.
 func (m *Mirror) list(ctx context.Context, r *git.Remote, auth transport.AuthMethod) ([]*plumbing.Reference, error) {
 	if m.listTimeout > 0 {
-		limited, cancel := context.WithTimeout(ctx, m.listTimeout)
+		limited, cancel := timeout.After(ctx, m.listTimeout)
 		defer cancel()
 		ctx = limited
 	}
@@ -120,7 +121,7 @@ func (m *Mirror) list(ctx context.Context, r *git.Remote, auth transport.AuthMet
 	if err != nil && failed != nil {
 		return nil, failed
 	}
-	return refs, err
+	return refs, timeout.Explain(ctx, err)
 }
 
 // parseLsRemote parses the output of git ls-remote: a hash or HEAD's target, and a name, on each line.
@@ -144,7 +145,7 @@ type gitError struct {
 	said string
 }
 
-func (e *gitError) Error() string { return e.err.Error() + ": " + e.said }
+func (e *gitError) Error() string { return strings.TrimSuffix(e.err.Error()+": "+e.said, ": ") }
 func (e *gitError) Unwrap() error { return e.err }
 
 // kind classifies the error, and returns a hint.
@@ -180,7 +181,7 @@ func (m *Mirror) runGit(ctx context.Context, env []string, args ...string) (stri
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	if err := build.RunGroup(cmd); err != nil {
 		said := strings.TrimSpace(strings.ToValidUTF8(complaint.String(), "?"))
-		return "", &gitError{err, said[max(0, len(said)-maxGitStderr):]}
+		return "", &gitError{timeout.Explain(ctx, err), said[max(0, len(said)-maxGitStderr):]}
 	}
 	return out.String(), nil
 }

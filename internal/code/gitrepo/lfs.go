@@ -21,6 +21,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/conc/timeout"
 )
 
 // Git LFS stores a file as a small pointer that identifies the content by its hash. A checkout
@@ -236,7 +237,8 @@ func (a Address) runOnHost(ctx context.Context, command string) ([]byte, error) 
 	}
 	cmd := exec.CommandContext(ctx, "ssh", append(args, "--", host, command)...)
 	build.SetProcessGroup(cmd)
-	return cmd.Output()
+	out, err := cmd.Output()
+	return out, timeout.Explain(ctx, err)
 }
 
 // request sends a request, and returns the body of a successful response.

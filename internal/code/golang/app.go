@@ -20,6 +20,7 @@ import (
 	"github.com/elasticcode/flow/internal/code/gitrepo"
 	"github.com/elasticcode/flow/internal/code/gosdk"
 	"github.com/elasticcode/flow/internal/code/module"
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -66,7 +67,7 @@ func Prepare(ctx context.Context, host *build.Host, c build.Checkout, command st
 	ask.Dir, ask.Env = "/", build.Environ(host.Inherit, gosdk.LocalToolchain)
 	version, err := ask.CombinedOutput()
 	if err != nil {
-		return build.Failure(c, fmt.Errorf("go version: %w: %s", err, version))
+		return build.Failure(c, fmt.Errorf("go version: %w: %s", timeout.Explain(ctx, err), version))
 	}
 	key := host.Secrets.Key("go", string(version), gosdk.Digest(), c.Key, c.Commit, c.Notes, c.Module.File, c.Module.Name, command, host.Separate != nil)
 	working := ""

@@ -16,6 +16,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/code/build"
 	"github.com/elasticcode/flow/internal/code/module"
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -61,11 +62,11 @@ func FindInterpreter(ctx context.Context, host *build.Host, p *messages.Processo
 var nodeVersion = regexp.MustCompile(`^v((\d+)\.(\d+)\.\d+\S*)\s*$`)
 
 func probeNodeJS(ctx context.Context, path string) (build.Interpreter, error) {
-	ctx, cancel := context.WithTimeout(ctx, build.ScriptTimeout)
+	ctx, cancel := timeout.After(ctx, build.ScriptTimeout)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, path, "--version").Output()
 	if err != nil {
-		return build.Interpreter{}, fmt.Errorf("%s --version: %w", path, err)
+		return build.Interpreter{}, fmt.Errorf("%s --version: %w", path, timeout.Explain(ctx, err))
 	}
 	version := nodeVersion.FindSubmatch(out)
 	if version == nil {
@@ -121,7 +122,7 @@ func (l Language) read(ctx context.Context, text []byte, arguments ...string) ([
 }
 
 func (l Language) runParser(ctx context.Context, text []byte, arguments []string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, build.ScriptTimeout)
+	ctx, cancel := timeout.After(ctx, build.ScriptTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, l.Path, append([]string{"--no-warnings", "-e", nodeFunctionsScript, "--"}, arguments...)...)
 	build.SetProcessGroup(cmd)
@@ -130,6 +131,9 @@ func (l Language) runParser(ctx context.Context, text []byte, arguments []string
 	cmd.Stdin = io.MultiReader(strings.NewReader(babelParser), strings.NewReader("\x00"+nodeAwaitsScript+"\x00"), bytes.NewReader(text))
 	cmd.Stdout, cmd.Stderr = &out, &complaint
 	if err := build.RunGroup(cmd); err != nil {
+		if ctx.Err() != nil {
+			return nil, fmt.Errorf("%s: %w", l.Path, context.Cause(ctx))
+		}
 		return nil, fmt.Errorf("%s: %w: %.500s", l.Path, err, strings.TrimSpace(complaint.String()))
 	}
 	return out.Bytes(), nil

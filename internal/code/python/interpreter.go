@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/internal/code/build"
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -71,7 +72,7 @@ func LocalInterpreter(p *messages.Processor) (string, error) {
 // runScript runs a program of ours, isolated from the user's settings and
 // packages, and gives what it writes.
 func runScript(ctx context.Context, i build.Interpreter, program string, input []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, build.ScriptTimeout)
+	ctx, cancel := timeout.After(ctx, build.ScriptTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, i.Path, "-I", "-S", "-c", program)
 	build.SetProcessGroup(cmd)
@@ -79,7 +80,7 @@ func runScript(ctx context.Context, i build.Interpreter, program string, input [
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(input), &out, &complaint
 	if err := build.RunGroup(cmd); err != nil {
 		if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
+			return nil, fmt.Errorf("%s: %w", i.Path, context.Cause(ctx))
 		}
 		lines := strings.Split(strings.TrimSpace(complaint.String()), "\n")
 		return nil, fmt.Errorf("%s: %w: %s", i.Path, err, lines[len(lines)-1])

@@ -154,6 +154,18 @@ func masked(err error, hide func(string) string) error {
 	return &f
 }
 
+// withTimeout limits an operation. The operation must defer done, which adds the limit to an error that
+// follows a timeout.
+func withTimeout(ctx context.Context, limit time.Duration) (_ context.Context, done func(*error)) {
+	limited, cancel := context.WithTimeout(ctx, limit)
+	return limited, func(err *error) {
+		if limited.Err() != nil && ctx.Err() == nil {
+			*err = withPrefix(fmt.Sprintf("timed out after %v", limit), *err)
+		}
+		cancel()
+	}
+}
+
 // withPrefix returns an error of the same type, whose message starts with a prefix. It returns nil for nil.
 func withPrefix(prefix string, err error) error {
 	return masked(err, func(message string) string { return prefix + ": " + message })

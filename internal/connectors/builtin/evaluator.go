@@ -92,6 +92,8 @@ func (x *Expressions) Preview(ctx context.Context, p *tree.Program, variables ma
 	switch _, exited := errors.AsType[*exec.ExitError](err); {
 	case ctx.Err() != nil:
 		return nil, nil, ctx.Err()
+	case err != nil && limited.Err() != nil:
+		return nil, nil, &tree.ExpressionError{Field: p.Key, Reason: fmt.Sprintf("the expression needs too much time (limit %v); move the work into a function", messages.EvaluatorTimeLimit)}
 	case exited:
 		return nil, nil, &tree.ExpressionError{Field: p.Key, Reason: "the expression needs too much time or memory; move the work into a function"}
 	case err != nil:

@@ -121,9 +121,9 @@ func (h *service) request(ctx context.Context, c *call) (any, error) {
 
 // exchange sends a request, and reads the response. If the status is an error, it returns the status
 // and the header too.
-func (h *service) exchange(ctx context.Context, request *httpRequest, args httpArguments) (httpResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
-	defer cancel()
+func (h *service) exchange(ctx context.Context, request *httpRequest, args httpArguments) (_ httpResponse, err error) {
+	ctx, done := withTimeout(ctx, ioTimeout)
+	defer done(&err)
 	response, err := h.follow(ctx, request)
 	if err != nil {
 		return httpResponse{}, masked(err, h.hide) // the URL may be secret, and a redirect can repeat it

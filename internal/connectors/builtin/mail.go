@@ -122,7 +122,7 @@ type mailArguments struct {
 	Attachments   json.RawMessage
 }
 
-func (m *mailer) send(ctx context.Context, c *call) (any, error) {
+func (m *mailer) send(ctx context.Context, c *call) (_ any, err error) {
 	var args mailArguments
 	if err := c.bind(catalog.Mail, &args); err != nil {
 		return nil, err
@@ -133,8 +133,8 @@ func (m *mailer) send(ctx context.Context, c *call) (any, error) {
 	}
 	// Every attempt uses the same ID, so that mail programs can recognize a duplicate.
 	message.SetMessageIDWithValue(c.id + m.from.Address[strings.LastIndexByte(m.from.Address, '@'):])
-	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
-	defer cancel()
+	ctx, done := withTimeout(ctx, ioTimeout)
+	defer done(&err)
 	client, err := mail.NewClient(m.host, m.options...) // a failed login can change a client's settings
 	if err != nil {
 		return nil, err

@@ -30,7 +30,7 @@ func (b *brokerConnection) probe(ctx context.Context) (string, error) {
 	return "connected to the broker", clients.Ping(ctx, b.settings)
 }
 
-func (b *brokerConnection) publish(ctx context.Context, c *call) (any, error) {
+func (b *brokerConnection) publish(ctx context.Context, c *call) (_ any, err error) {
 	var args publishArguments
 	if err := c.bind(b.settings.Type, &args); err != nil {
 		return nil, err
@@ -43,8 +43,8 @@ func (b *brokerConnection) publish(ctx context.Context, c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, publishTimeout)
-	defer cancel()
+	ctx, done := withTimeout(ctx, publishTimeout)
+	defer done(&err)
 	_, err = b.producer.Publish(ctx, b.settings, topic, []broker.Outgoing{m})
 	switch {
 	case errors.Is(err, broker.ErrNoTopic):

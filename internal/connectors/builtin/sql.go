@@ -91,8 +91,8 @@ func (d *database) run(ctx context.Context, c *call, readOnly bool, read func(*p
 	if err := c.bind(catalog.SQL, &args); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
-	defer cancel()
+	ctx, done := withTimeout(ctx, ioTimeout)
+	defer done(&err)
 	defer func() { err = sqlFailure(err) }()
 	conn, err := d.connect(ctx)
 	if err != nil {

@@ -77,12 +77,12 @@ func (s storage) list(ctx context.Context, c *call) (any, error) {
 }
 
 // matching returns the files that a folder and a pattern select, sorted by path.
-func (s storage) matching(ctx context.Context, args storageArguments) ([]file, error) {
-	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
-	defer cancel()
+func (s storage) matching(ctx context.Context, args storageArguments) (_ []file, err error) {
+	ctx, done := withTimeout(ctx, ioTimeout)
+	defer done(&err)
 	files := []file{}
 	deep := strings.Contains(args.Pattern, "/") || strings.Contains(args.Pattern, "**")
-	err := s.store.walk(ctx, args.Path, deep, func(f file) error {
+	err = s.store.walk(ctx, args.Path, deep, func(f file) error {
 		if doublestar.MatchUnvalidated(args.Pattern, strings.TrimPrefix(f.Path, args.Path+"/")) {
 			f.Modified = f.Modified.UTC()
 			files = append(files, f)
@@ -96,13 +96,13 @@ func (s storage) matching(ctx context.Context, args storageArguments) ([]file, e
 	return files, err
 }
 
-func (s storage) read(ctx context.Context, c *call) (any, error) {
+func (s storage) read(ctx context.Context, c *call) (_ any, err error) {
 	args, err := bindStorage(c)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
-	defer cancel()
+	ctx, done := withTimeout(ctx, ioTimeout)
+	defer done(&err)
 	content, err := s.store.read(ctx, args.Path)
 	switch {
 	case err != nil:
@@ -123,7 +123,7 @@ func (s storage) read(ctx context.Context, c *call) (any, error) {
 	return json.RawMessage(compact), err
 }
 
-func (s storage) write(ctx context.Context, c *call) (any, error) {
+func (s storage) write(ctx context.Context, c *call) (_ any, err error) {
 	args, err := bindStorage(c)
 	if err != nil {
 		return nil, err
@@ -132,8 +132,8 @@ func (s storage) write(ctx context.Context, c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
-	defer cancel()
+	ctx, done := withTimeout(ctx, ioTimeout)
+	defer done(&err)
 	return file{Path: args.Path, Size: int64(len(content))}, s.store.write(ctx, args.Path, content)
 }
 

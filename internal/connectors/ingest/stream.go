@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/connectors/broker"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -131,7 +132,7 @@ func (s *stream) session(ctx context.Context) error {
 }
 
 func (s *stream) subscribe(ctx context.Context) (broker.Reader, error) {
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	ctx, cancel := timeout.After(ctx, connectTimeout)
 	defer cancel()
 	connection, topic := s.plan.Origin()
 	settings, err := s.network.Connection(ctx, connection)
@@ -151,7 +152,8 @@ func (s *stream) subscribe(ctx context.Context) (broker.Reader, error) {
 	case s.state.Starts == s.plan.Starts:
 		to.Position = s.state.Position
 	}
-	return s.network.Subscribe(ctx, settings, to)
+	reader, err := s.network.Subscribe(ctx, settings, to)
+	return reader, timeout.Explain(ctx, err)
 }
 
 func (s *stream) load() error {
@@ -199,10 +201,11 @@ func (s *stream) step(ctx context.Context, reader broker.Reader) error {
 	return ctx.Err()
 }
 
-func within[T any](ctx context.Context, timeout time.Duration, do func(context.Context) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+func within[T any](ctx context.Context, limit time.Duration, do func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := timeout.After(ctx, limit)
 	defer cancel()
-	return do(ctx)
+	result, err := do(ctx)
+	return result, timeout.Explain(ctx, err)
 }
 
 // targets returns the sockets of the plan, and its queue.

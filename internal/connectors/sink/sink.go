@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/sinkurl"
 )
@@ -59,8 +60,9 @@ func writeEach(ctx context.Context, calls []*messages.Call, write func(context.C
 		if i > 0 && limited && time.Until(deadline) < writeOneLimit {
 			return &PartialWrite{i, errTimeUsed}
 		}
-		one, cancel := context.WithTimeout(ctx, writeOneLimit)
+		one, cancel := timeout.After(ctx, writeOneLimit)
 		permanent, err := write(one, c)
+		err = timeout.Explain(one, err)
 		cancel()
 		switch {
 		case err != nil && permanent:

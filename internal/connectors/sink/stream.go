@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/elasticcode/flow/internal/conc/timeout"
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -237,8 +238,8 @@ func (s *stream) write(ctx context.Context, calls []*messages.Call) error {
 	if len(calls) == 0 {
 		return nil
 	}
-	deadline := time.Now().Add(writeLimit)
-	reading, stop := context.WithDeadline(ctx, deadline)
+	began := time.Now()
+	reading, stop := timeout.After(ctx, writeLimit)
 	defer stop()
 	var blobs []messages.Reference
 	for _, c := range calls {
@@ -251,9 +252,9 @@ func (s *stream) write(ctx context.Context, calls []*messages.Call) error {
 		}
 	}
 	blobs = messages.Distinct(blobs)
-	ctx, cancel := context.WithDeadline(ctx, deadline.Add(copyLimit(blobs)))
+	ctx, cancel := timeout.After(ctx, writeLimit+copyLimit(blobs)-time.Since(began).Truncate(time.Second))
 	defer cancel()
-	return s.try(ctx, calls, blobs)
+	return timeout.Explain(ctx, s.try(ctx, calls, blobs))
 }
 
 // resolveReferences replaces references to large values with their content, and converts the handles

@@ -67,7 +67,9 @@ func startNode(t testing.TB, dir, relay string) (string, error) {
 				return fmt.Sprint("127.0.0.1:", port), nil
 			}
 		}
-		if err := node.Wait(); !kill.Stop() || try == portTries {
+		if err := node.Wait(); !kill.Stop() {
+			return "", fmt.Errorf("%s did not start within %v\n%s", program, timeout, log)
+		} else if try == portTries {
 			return "", fmt.Errorf("%s did not start: %v\n%s", program, err, log)
 		}
 	}

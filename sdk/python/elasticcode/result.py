@@ -300,10 +300,11 @@ class Result(CallHandle, Generic[R]):
     def wait_for(self, event: str | Event[Any, Any], timeout: float | str | timedelta | None = None) -> None:
         """Waits until the workflow reaches an event. If the workflow fails before that, its error is raised."""
         event = name_of(event)
-        until, pause = None if timeout is None else time.monotonic() + _time.seconds(timeout), 0.01
+        limit = float("inf") if timeout is None else _time.seconds(timeout)
+        until, pause = None if timeout is None else time.monotonic() + limit, 0.01
         while event not in self.awaits:
             if until is not None and time.monotonic() >= until:
-                raise Timeout(f"wait_for() timed out: workflow {self.id} is still running, and is not waiting for the event {event} yet")
+                raise Timeout(f"wait_for() timed out after {limit:g} s: workflow {self.id} is still running, and is not waiting for the event {event} yet")
             try:
                 if self._local() and not self.done():  # waiting for the end would let the event time out
                     self._ask(_client.NEXT_TIMER, {"id": self.id})

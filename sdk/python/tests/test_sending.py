@@ -228,6 +228,17 @@ class Enqueue(WithFakeNode):
             self.node.always[method] = stall
             self.assertRaisesRegex(Unreachable, "timed out", enqueue, 1)
 
+    def test_a_deadline_that_has_passed_is_reported_with_its_limit(self):
+        self.node.always["Submit"] = stall
+        for addresses in self.node.url, f"{self.node.url},{closed_port()}":
+            self.connect(addresses)
+            self.assertRaisesRegex(Unreachable, "within 1e-09 s", f.options(enqueue_timeout=1e-9).enqueue, 1)
+
+    def test_a_silent_attempt_is_reported_with_its_limit(self):
+        self.node.always["Submit"] = stall
+        request = _client.Request(_client.current(), "Tasks/Submit", {}, silence=0.05, retry_for=0)
+        self.assertRaisesRegex(Unreachable, "timed out after 0.05 s", request.run)
+
     def test_a_silent_node_leaves_time_for_another(self):
         self.connect(f"{closed_port()},{self.node.url}")
         request = _client.Request(_client.current(), "Tasks/Submit", {}, deadline=_client.time.monotonic() + 5)

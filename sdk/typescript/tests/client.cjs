@@ -91,6 +91,11 @@ test('a call whose outcome is unknown fails with its key', async (t) => {
   assert.equal(error.key, node.requests[0].items[0].run.id);
 });
 
+test('an error after the retries states their limit', async (t) => {
+  const node = await fakeNode(t, () => undefined);
+  await assert.rejects(sdk.connect(node.address).socket('m.f').options({ enqueueTimeout: '200ms' }).enqueue(), /within 0.2 s/);
+});
+
 test('a full mailbox takes the calls that fit, and does not affect other sockets', async (t) => {
   const stored = [];
   const node = await fakeNode(t, ({ items }) => {

@@ -166,7 +166,7 @@ func (t *Transport) retry(ctx context.Context, try func(endpoint) error) error {
 			if errors.Is(last, ErrFull) && !uncertain {
 				return last
 			}
-			return Errorf(ErrUnreachable, "no node completed the request: %s", last.message)
+			return Errorf(ErrUnreachable, "no node completed the request within %v: %s", cmp.Or(t.Config.RetryTimeout, defaultRetryTimeout), last.message)
 		}
 		select {
 		case <-ctx.Done():
@@ -192,7 +192,9 @@ func (e endpoint) send(ctx context.Context, method, path string, header http.Hea
 		header.Set("Authorization", "Bearer "+e.token)
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(limit, func() { cancel(os.ErrDeadlineExceeded) })
+	timer := time.AfterFunc(limit, func() {
+		cancel(fmt.Errorf("timed out after %v: %w", limit.Round(time.Millisecond), os.ErrDeadlineExceeded))
+	})
 	response, err := e.http.RoundTrip(request.WithContext(ctx))
 	if timer.Stop(); err != nil {
 		cancel(nil)

@@ -107,3 +107,14 @@ func TestCredentialsAndDiscovery(t *testing.T) {
 		}
 	}
 }
+
+func TestASilentNodeIsReportedWithTheLimit(t *testing.T) {
+	transport := &Transport{Config: Config{Addresses: []string{serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })}, RetryTimeout: time.Nanosecond}}
+	err := transport.retry(t.Context(), func(e endpoint) error {
+		_, err := e.send(t.Context(), http.MethodGet, "/", http.Header{}, nil, 10*time.Millisecond)
+		return err
+	})
+	if !errors.Is(err, ErrUnreachable) || !strings.Contains(err.Error(), "within 1ns") || !strings.Contains(err.Error(), "timed out after 10ms") {
+		t.Error(err)
+	}
+}

@@ -120,8 +120,8 @@ def _enqueue(network: Network, request: Mapping[str, Any], data: str | None, par
     deadline, key, mux = time.monotonic() + timeout, request.get("key") or _client.new_key(), _mux.current()
     for lane, group, index in mux.unsent(threading.get_ident()):
         if not mux.wait_accepted(group, index, deadline - time.monotonic()):
-            raise _held_back(lane, key)
-    response = _send(request, key, data, lambda fields: Request(network, "Tasks/Submit", fields, deadline=deadline, parent=parent, trace=trace_of(request)))
+            raise _held_back(lane, key, timeout)
+    response = _send(request, key, data, lambda fields: Request(network, "Tasks/Submit", fields, deadline=deadline, limit=timeout, parent=parent, trace=trace_of(request)))
     return Result(response["id"], network=network)
 
 
@@ -205,8 +205,8 @@ def run(request: dict[str, Any], data: str | None) -> Result[Any]:
     return _result_of(network, call)
 
 
-def _held_back(lane: Lane, key: str) -> FlowError:
-    message = f"the call was not sent, because this thread's earlier calls to {lane.name or 'workflows'} are not durable yet: {lane.error or 'timed out'}"
+def _held_back(lane: Lane, key: str, timeout: float) -> FlowError:
+    message = f"the call was not sent, because this thread's earlier calls to {lane.name or 'workflows'} are not durable after {timeout:g} s: {lane.error or 'timed out'}"
     if isinstance(lane.error, Full):
         return Full(message)
     error = Unreachable(message)

@@ -114,7 +114,7 @@ class CallHandle:
                     return {"waiting": str(error)}
                 failing_since, wait = failing_since or now, min(wait, 1.0, until - now)
                 if until == float("inf") and now - failing_since >= _client.RETRY_TIMEOUT:
-                    raise Unreachable(f"no node completed the request: {error}") from None
+                    raise Unreachable(f"no node completed the request within {_client.RETRY_TIMEOUT:g} s: {error}") from None
                 network._preferred = (network._preferred + 1) % len(network.addresses)  # this node may be cut off from the others
 
     def _wait_in_batch(self, mux: _mux.Mux, until: float) -> None:

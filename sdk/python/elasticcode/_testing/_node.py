@@ -67,7 +67,8 @@ class Node:
             until = time.monotonic() + _TIMEOUT
             while not self._is_up(name):
                 if process.poll() is not None or time.monotonic() > until:
-                    raise Unreachable(f"the worker node did not join: {log.read_text('utf-8', 'replace').strip()}")
+                    within = f" within {_TIMEOUT:g} s" if process.poll() is None else ""
+                    raise Unreachable(f"the worker node did not join{within}: {log.read_text('utf-8', 'replace').strip()}")
                 time.sleep(0.1)
             yield name
 

@@ -24,6 +24,7 @@ RETRY_TIMEOUT = 30.0  # seconds for which a failing request is retried
 POLL_TIMEOUT = 20.0  # seconds that a node waits for a call's end before it responds
 _RESPONSE_TIMEOUT = 10.0  # seconds that a response may take beyond the node's own wait
 _CONNECT_TIMEOUT = 5.0
+_MIN_TIMEOUT = 0.001  # a socket refuses a negative timeout, and does not block with zero
 _SMALL_BODY = 64 << 10  # a request up to this size takes no noticeable time to transfer
 _MAX_IDLE = 128  # idle connections kept for each address
 _MAX_REDIRECTS = 5
@@ -71,7 +72,11 @@ class Endpoint:
         return self._heads[path]
 
     def connect(self, timeout: float) -> socket.socket:
-        return self.route.connect(min(timeout, _CONNECT_TIMEOUT), self.context)
+        limit = min(timeout, _CONNECT_TIMEOUT)
+        try:
+            return self.route.connect(limit, self.context)
+        except socket.timeout:
+            raise socket.timeout(f"connecting timed out after {limit:.3g} s") from None
 
     def take(self) -> socket.socket | None:
         """Returns an idle connection, or None."""
@@ -181,9 +186,9 @@ class Request:
     """One request and its retry policy. run() drives it on the caller's thread, and _loop on the I/O thread.
 
     wait is how long the node may wait before it responds. Failures are retried for retry_for seconds, but every address
-    is tried at least once. With a deadline, on the monotonic clock, the request ends by then. parent is the id of the
-    call whose function sends the request. trace is lines for the request's head. silence shortens the time for which
-    an attempt without a deadline may go unanswered.
+    is tried at least once. With a deadline, on the monotonic clock, the request ends by then, and limit is the
+    timeout that the deadline came from. parent is the id of the call whose function sends the request. trace is lines
+    for the request's head. silence shortens the time for which an attempt without a deadline may go unanswered.
     """
 
     def __init__(
@@ -196,6 +201,7 @@ class Request:
         silence: float = float("inf"),
         retry_for: float = RETRY_TIMEOUT,
         deadline: float | None = None,
+        limit: float = 0.0,
         parent: str = "",
         trace: bytes = b"",
     ) -> None:
@@ -210,7 +216,8 @@ class Request:
         self._until, self._pause, self._retry_after = deadline, 0.01, 0.0
         self._error: FlowError | None = None  # the most informative failure so far
         self._from_node = False
-        self._budget = 0.0 if deadline is None else deadline - time.monotonic()
+        self._budget = 0.0 if deadline is None else max(deadline - time.monotonic(), 2 * _MIN_TIMEOUT)  # the deadline may have passed
+        self._limit = retry_for if deadline is None else limit
 
     def payload(self) -> bytes:
         parent = b"Flow-Parent: %s\r\n" % "".join(self._parent.split()).encode() if self._parent else b""
@@ -220,7 +227,7 @@ class Request:
         """Returns the seconds for which the current attempt may be silent."""
         if self.deadline is None:
             return min(self._wait + _RESPONSE_TIMEOUT, self._silence)
-        left = max(self.deadline - time.monotonic(), 0.001)
+        left = max(self.deadline - time.monotonic(), _MIN_TIMEOUT)
         if len(self.network.addresses) > 1 and len(self._body) <= _SMALL_BODY:
             return min(left, self._budget / 2)  # leaves time for another node
         return left
@@ -273,6 +280,8 @@ class Request:
             self.endpoint.close()  # the server may have closed idle connections, which is no failure of the node
             self._shorten_wait()
             return 0.0
+        if connected and self.deadline is None and isinstance(error, socket.timeout):
+            error = socket.timeout(f"timed out after {self.timeout():g} s")
         return self._retry(Unreachable(f"{self.endpoint.route.url}: {error or type(error).__name__}"))
 
     def received(self, response: Response) -> dict[str, Any] | float:
@@ -365,7 +374,8 @@ class Request:
         """Returns the error for a request whose time is up. Full means that it certainly had no effect."""
         error = self._error
         if not isinstance(error, Full) or self.uncertain:
-            error = Unreachable(f"no node completed the request: {error or 'timed out'}")
+            within = f" within {self._limit:g} s" if self._limit else ""
+            error = Unreachable(f"no node completed the request{within}: {error or 'timed out'}")
             error.key = str(self._fields.get("id", "")) if self.method in ("Tasks/Run", "Tasks/Submit") else ""
         error._retry_after = self._retry_after
         return error

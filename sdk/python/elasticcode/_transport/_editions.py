@@ -67,7 +67,7 @@ def is_third(socket: str) -> bool:
     network, budget, began = _client.current(), _budget.get(), time.monotonic()
     is_retrying = network in _retries and _retries[network].is_alive()
     if budget > 0 or not is_retrying:
-        limits: dict[str, Any] = {"deadline": began + budget} if budget > 0 else {"silence": _BRIEF_WAIT}
+        limits: dict[str, Any] = {"deadline": began + budget, "limit": budget} if budget > 0 else {"silence": _BRIEF_WAIT}
         try:
             return _read(socket, network, lambda *request: _client.Request(network, *request, retry_for=0, **limits).run()).edition >= 3
         except FlowError as error:

@@ -85,6 +85,8 @@ class _Transfer(_client.Request):
 
     def broken(self, error: Exception) -> None:
         """Selects the next node after a failed attempt. It raises once the time for retries is up."""
+        if isinstance(error, socket.timeout) and self._socket is not None:
+            error = socket.timeout(f"timed out after {self._socket.gettimeout() or 0:g} s")
         self.close(reuse=False)
         time.sleep(self.failed(error if isinstance(error, OSError) else ConnectionError(str(error)), connected=False, reused=self._reused))
 
