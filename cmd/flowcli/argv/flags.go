@@ -73,6 +73,9 @@ func flagsOf(c *cobra.Command) *pflag.FlagSet {
 	return all
 }
 
+// HasFlag reports whether a command accepts a long flag.
+func HasFlag(c *cobra.Command, name string) bool { return long(flagsOf(c), name) != nil }
+
 // long finds a flag by its long name. Dashes and underscores do not count, so
 // that --requested_status, --requested-status and --rate-limit all work.
 func long(flags *pflag.FlagSet, name string) *pflag.Flag {
@@ -88,8 +91,10 @@ func long(flags *pflag.FlagSet, name string) *pflag.Flag {
 	return found
 }
 
+var separators = strings.NewReplacer("-", "", "_", "")
+
 func squash(name string) string {
-	return strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(name))
+	return strings.ToLower(separators.Replace(name))
 }
 
 // shortsOf maps the short forms that a command takes. Global ones stand before

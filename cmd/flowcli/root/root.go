@@ -6,6 +6,7 @@ package root
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -47,6 +48,13 @@ const (
 
 // flowcli is the name of the command. It is installed under others too.
 const flowcli = "flowcli"
+
+// Commands returns the command tree, for checking command lines without running them.
+func Commands() *cobra.Command {
+	root := newRoot(cli.New(cli.System{In: strings.NewReader(""), Now: time.Now}))
+	root.InitDefaultHelpCmd()
+	return root
+}
 
 // newRoot builds the tree of commands, under the name that was called: that is the
 // one that a shell completes.

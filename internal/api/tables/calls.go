@@ -263,7 +263,7 @@ func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequ
 				return nil, err
 			}
 			if total := answer.Msg.Total; first && most == 0 && until == 0 && total > MostRead {
-				return nil, messages.Errorf(messages.Exhausted, Op, Subject, "the SQL statement would read too many calls: %d (limit %d)", total, MostRead).WithHint("%s", narrowHint)
+				return nil, messages.Errorf(messages.Exhausted, Op, Subject, "the SQL statement would read too many calls: %d (limit %d)", total, MostRead).WithHint("%s", r.periodHint(ctx, request))
 			}
 			if err := r.count(len(answer.Msg.Calls), "calls"); err != nil {
 				return nil, err

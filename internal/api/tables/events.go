@@ -17,7 +17,7 @@ type event struct {
 func (r *reading) event() *Table {
 	return &Table{Name: "event", About: "an event in a call's history: received, prerun, postrun, retry, …", Columns: []Column{
 		column("call_id", "text", "ID of the call", func(e event) any { return e.call.Id }, Equal),
-		column("socket", "text", "ID of the call", func(e event) any { return e.call.Socket }, Equal),
+		column("socket", "text", "name of the call's socket", func(e event) any { return e.call.Socket }, Equal),
 		column("received", "time", "when the call was accepted", func(e event) any { return moment(e.call.Received) }, AtLeast, AtMost),
 		column("name", "text", "received, lease, prerun, postrun, retry, release, cancel or lost", func(e event) any { return e.Name }),
 		column("time", "time", "when the event occurred", func(e event) any { return moment(e.Time) }),

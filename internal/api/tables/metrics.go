@@ -65,9 +65,8 @@ func (r *reading) openMetrics(ctx context.Context, q *Query) (Rows, error) {
 			if rows, err = read(ctx, socket); err != nil {
 				return nil, err
 			}
-			if r.count(len(rows), "") != nil {
-				return nil, messages.Errorf(messages.Exhausted, Op, Subject, "the statement exceeds the read limit of %d rows of metrics", MostRead).
-					WithHint("add a condition such as at > datetime('now', '-1 day') or socket = 'NAME'")
+			if err := r.count(len(rows), "rows of metrics"); err != nil {
+				return nil, err
 			}
 		}
 		next := interval{socket, rows[0]}

@@ -41,22 +41,28 @@ type (
 	}
 )
 
-// narrowHint is the hint for a statement that reads too much.
-const narrowHint = "add a condition such as received > datetime('now', '-1 hour'), socket = 'NAME' or state = 'failed'"
-
 // reading tracks the reads of one statement.
 type reading struct {
 	Sources
 	read    int // rows that were read
 	objects map[messages.Kind]*objects
+	hint    string // how to narrow the scan that was opened last
 }
 
 func newReading(sources Sources) *reading {
-	return &reading{Sources: sources, objects: map[messages.Kind]*objects{}}
+	return &reading{Sources: sources, objects: map[messages.Kind]*objects{}, hint: simplerHint}
 }
 
 func (r *reading) tables() []*Table {
-	return slices.Concat([]*Table{r.call(), r.event(), r.dead(), r.actor(), r.metric()}, r.model())
+	large := []*Table{r.call(), r.event(), r.dead(), r.actor(), r.metric()}
+	for _, t := range large {
+		open := t.open
+		t.open = func(ctx context.Context, q *Query) (Rows, error) {
+			r.hint = narrowHint(t, q)
+			return open(ctx, q)
+		}
+	}
+	return slices.Concat(large, r.model())
 }
 
 // count adds to the rows read, and returns an error past the limit.
@@ -64,5 +70,5 @@ func (r *reading) count(rows int, what string) error {
 	if r.read += rows; r.read <= MostRead {
 		return nil
 	}
-	return messages.Errorf(messages.Exhausted, Op, Subject, "the statement exceeds the read limit of %d %s", MostRead, what).WithHint("%s", narrowHint)
+	return messages.Errorf(messages.Exhausted, Op, Subject, "the statement exceeds the read limit of %d %s", MostRead, what).WithHint("%s", r.hint)
 }

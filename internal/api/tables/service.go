@@ -90,9 +90,10 @@ func (s *Service) Select(ctx context.Context, request *connect.Request[messages.
 		return nil, messages.Errorf(messages.Exhausted, Op, Subject, "this node is busy with other SQL statements (limit %d at a time)", maxConcurrent).WithHint("try again")
 	}
 	answer := &answer{rows: rows}
-	err = s.engine(bounded, m.Statement, newReading(s.sources).tables(), answer)
+	reads := newReading(s.sources)
+	err = s.engine(bounded, m.Statement, reads.tables(), answer)
 	if err != nil && ctx.Err() == nil && errors.Is(bounded.Err(), context.DeadlineExceeded) {
-		err = messages.Errorf(messages.Exhausted, Op, Subject, "the statement took longer than %v", statementTimeout).WithHint("%s", narrowHint)
+		err = messages.Errorf(messages.Exhausted, Op, Subject, "the statement took longer than %v", statementTimeout).WithHint("%s", reads.hint)
 	}
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, Op, Subject)

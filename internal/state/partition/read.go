@@ -36,6 +36,10 @@ func GetCall(view kv.View, id messages.CallID, withArguments bool, now int64) (*
 		rec.Arguments = call.Arguments(view, rec)
 		if rec.Socket == messages.WorkflowSocket {
 			rec.Rerun, rec.Again = workflow.Again(view, rec.Seq)
+		} else if rec.Kind.Durable() {
+			if h, ok := journal.Load(view, rec.Seq); ok && !h.Again.IsZero() {
+				rec.Again = h.Again.Bytes()
+			}
 		}
 	}
 	return rec.Call, true

@@ -95,7 +95,7 @@ def _announce(manifest: Manifest, executor: Executor) -> None:
 
 
 def _is_dry_run(manifest: Manifest) -> bool:
-    """Reports whether this is `spawn --dry-run`. It sends no worker signals, because their handlers can publish tasks."""
+    """Reports whether this is `flowcli spawn --dry-run`. It sends no worker signals, because their handlers can publish tasks."""
     return manifest.options.get("dry_run") == "true"
 
 
@@ -110,7 +110,7 @@ def _check_settings(app: Any, prefix: str) -> None:
     if configured and not prefix:
         raise Refused(f"the Celery settings have a prefix, but the processor has none; run: flowcli spawn -n PROCESSOR --prefix {configured.rstrip('.')}")
     if configured != prefix:
-        raise Refused(f'--prefix does not match the prefix in the Celery settings; set broker_transport_options = {{"prefix": "{prefix.rstrip(".")}"}}')
+        raise Refused(f'the processor\'s prefix does not match the prefix in the Celery settings; set broker_transport_options = {{"prefix": "{prefix.rstrip(".")}"}}')
     if app.conf.task_protocol != 2:
         raise Refused("task protocol 1 is not supported; set task_protocol = 2")
     if str(app.conf.result_backend).startswith("rpc"):

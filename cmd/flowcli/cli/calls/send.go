@@ -177,7 +177,7 @@ func PrintOutcome(c *cli.CLI, call *messages.CallInfo) error {
 	case !view.HasEnded(call):
 		return NotCompleted(call)
 	case view.CallState(call) != "finished":
-		return goingOn(call, cli.CallFailed{Call: call})
+		return goingOn(c, call, cli.CallFailed{Call: call})
 	case c.Structured() || call.Result == nil:
 		return nil
 	case (call.Kind == messages.FunctionKind_FUNCTION_GENERATOR || call.Items > 0) && call.GetResult() == "null": // its items are the output
@@ -191,7 +191,7 @@ const typeRetry = "elasticcode.errors.Retry"
 
 // goingOn adds to the error of a call how to go on: a workflow runs again from where it failed; and one
 // whose function wanted to be tried again says why it was not.
-func goingOn(call *messages.CallInfo, failed error) error {
+func goingOn(c *cli.CLI, call *messages.CallInfo, failed error) error {
 	if file := fileOnlyHere(call.Error); file != "" {
 		return command.WithHint(failed, "functions do not run in your current directory; upload the file with `flowcli run SOCKET --file NAME=PATH`, or use an absolute path that exists on the node: "+file)
 	}
@@ -204,12 +204,13 @@ func goingOn(call *messages.CallInfo, failed error) error {
 	if call.Error.GetType() == "too_large" && call.Error.GetCall() == "" { // a rerun would get the same
 		return command.WithHint(failed, "pass a smaller value or a file name; flowcli run --json-lines accepts any number of lines")
 	}
-	if call.Kind.Durable() && view.CallState(call) == "failed" {
-		return command.WithHint(failed, fmt.Sprintf("flowcli workflow show %s shows the call's turns; after a fix, spawn the code and run: flowcli rerun %[1]s", call.Id))
-	}
-	if call.IsWorkflow || call.Workflow != "" {
-		hint := "flowcli rerun " + call.Id + " reruns the parts that did not finish; commit and spawn any code fix first"
-		if step := call.Error.GetCall(); step != "" && step != call.Id {
+	if call.IsWorkflow || call.Workflow != "" || call.Kind.Durable() && view.CallState(call) == "failed" {
+		net, err := c.Connect()
+		if err != nil {
+			return failed
+		}
+		hint := rerunHint(net, call)
+		if step := call.Error.GetCall(); step != "" && step != call.Id && !call.Kind.Durable() {
 			hint = "flowcli call show " + step + " shows the step's input; " + hint
 		}
 		return command.WithHint(failed, hint)

@@ -178,7 +178,7 @@ func examineProcessors(say view.Wording, all []*messages.Object) (findings []Fin
 		case o.Status != "running" && o.Message != "":
 			findings = append(findings, Finding{what, Warn, o.Status + ": " + o.Message, "flowcli explain processor " + o.Name})
 		case shortfall > 0 && !o.GetProcessor().GetAuto() && !o.GetProcessor().SharesProcesses(): // with auto, any burst can request more than the nodes have
-			findings = append(findings, Finding{what, Warn, fmt.Sprintf(say("has %d of %d requested slots", "it gets %d of %d slots"), o.GetProcessor().RequestedSlots()-shortfall, o.GetProcessor().RequestedSlots()), "add a node, or lower --concurrency"})
+			findings = append(findings, Finding{what, Warn, fmt.Sprintf(say("has %d of %d requested slots", "it gets %d of %d slots"), o.GetProcessor().RequestedSlots()-shortfall, o.GetProcessor().RequestedSlots()), "add a node, or request fewer slots: flowcli update processor " + o.Name + " -w NUMBER"})
 		default:
 			good++
 		}

@@ -14,7 +14,7 @@ import (
 
 func errExternal(name string) error {
 	return messages.Errorf(messages.Conflict, "spawn", "processor "+name, "the processor's external nodes bring its code").
-		WithHint("deploy a new image instead; to change settings, or to move back with --external no -g URL, use flowcli update processor %s", name)
+		WithHint("deploy a new image instead; to change settings, use flowcli update processor %s; to move back, run: flowcli update processor %[1]s --external no -g URL", name)
 }
 
 // spawnExternal handles --prefix and --prune, which need no code.

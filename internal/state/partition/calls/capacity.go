@@ -16,6 +16,18 @@ func CheckCapacity(ctx *apply.Context, k *socket.Socket, count int, size uint64)
 	return mailboxFull(ctx, k, count, size)
 }
 
+// CheckCapacityNow is CheckCapacity for one call of a rerun, a redrive or a backfill. Those requests
+// cannot wait for capacity, so the hint does not suggest it.
+func CheckCapacityNow(ctx *apply.Context, k *socket.Socket, size uint64) *messages.Error {
+	if refusal := neverFits(ctx, k, 1, size); refusal != nil {
+		return refusal
+	}
+	if refusal := mailboxFull(ctx, k, 1, size); refusal != nil {
+		return refusal.WithHint("retry when the mailbox has fewer calls")
+	}
+	return nil
+}
+
 // neverFits refuses what is larger than the mailbox ever holds: to wait for room
 // would be to wait for ever.
 func neverFits(ctx *apply.Context, k *socket.Socket, count int, size uint64) *messages.Error {

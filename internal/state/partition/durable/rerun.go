@@ -55,7 +55,7 @@ func Again(ctx *apply.Context, old *call.Record, m *messages.RerunCall) (*messag
 		refusal = calls.CheckArguments(ctx, id, opRerun, func() string { return subject }, args)
 	}
 	if refusal == nil {
-		refusal = calls.CheckCapacity(ctx, k, 1, old.Size)
+		refusal = calls.CheckCapacityNow(ctx, k, old.Size)
 	}
 	if refusal == nil {
 		refusal = reserve(ctx, from.Size, subject)
@@ -65,7 +65,7 @@ func Again(ctx *apply.Context, old *call.Record, m *messages.RerunCall) (*messag
 	}
 	from.read(ctx)
 	if refusal := from.chooseCut(old.State, m.FromTurn, subject); refusal != nil {
-		return nil, refusal
+		return nil, withTurnHint(refusal, old)
 	}
 	var code *messages.Code
 	p := ctx.Processor(k.Config.Processor)
@@ -99,7 +99,7 @@ func checkRerun(old *call.Record, k *socket.Socket, h *journal.Head, m *messages
 	case !old.Kind.Durable():
 		return messages.Errorf(messages.Invalid, opRerun, subject, "the call is not durable")
 	case stateindex.Of(old.State) == stateindex.Open:
-		return messages.Errorf(messages.Conflict, opRerun, subject, "the call is still running").WithHint("stop it with `flowcli workflow cancel`")
+		return messages.Errorf(messages.Conflict, opRerun, subject, "the call is still running").WithHint("stop it with `flowcli workflow cancel %s`", old.ID())
 	case h.Dropping:
 		return messages.Errorf(messages.Gone, opRerun, subject, "the call's journal (recorded history) is no longer stored")
 	case h.Open > 0:
@@ -113,9 +113,9 @@ func checkRerun(old *call.Record, k *socket.Socket, h *journal.Head, m *messages
 	case m.FromTurn != 0:
 		return nil
 	case old.State == messages.CallState_FINISHED:
-		return messages.Errorf(messages.Invalid, opRerun, subject, "the call has finished successfully, so nothing is left to rerun").WithHint(fromHint)
+		return withTurnHint(messages.Errorf(messages.Invalid, opRerun, subject, "the call has finished successfully, so nothing is left to rerun"), old)
 	case !h.Again.IsZero():
-		return messages.Errorf(messages.Conflict, opRerun, subject, "the call was already rerun as %s, so another rerun would repeat work", h.Again).WithHint(fromHint)
+		return withTurnHint(messages.Errorf(messages.Conflict, opRerun, subject, "the call was already rerun as %s, so another rerun would repeat work", h.Again), old)
 	}
 	return nil
 }
@@ -135,7 +135,12 @@ func reserve(ctx *apply.Context, size uint64, subject string) *messages.Error {
 	return nil
 }
 
-const fromHint = "name the first turn to repeat with --from (from_turn in the API); `flowcli workflow show` lists the turns"
+// withTurnHint adds the hint for a rerun that needs a turn. It names the command, because a redrive gets
+// these refusals too.
+func withTurnHint(refusal *messages.Error, old *call.Record) *messages.Error {
+	return refusal.WithHint("to repeat all of its work, run `flowcli rerun %s --from 1` (from_turn in the API); "+
+		"to repeat less, choose a later turn from `flowcli workflow show %[1]s`", old.ID())
+}
 
 // findCode returns a commit's code if the partition still has it.
 func findCode(ctx *apply.Context, p *processor.Processor, commit string) *messages.Code {
@@ -205,7 +210,7 @@ func (s *source) chooseCut(state messages.CallState, fromTurn uint32, subject st
 	for _, t := range s.turns[s.cut-1:] {
 		if slices.ContainsFunc(t.Requests, submits) {
 			return messages.Errorf(messages.Conflict, opRerun, subject,
-				"cannot resume automatically: after the function failed or was cancelled, it made more calls (in turn %d), which may have undone earlier work", t.Number).WithHint(fromHint)
+				"cannot resume automatically: after the function failed or was cancelled, it made more calls (in turn %d), which may have undone earlier work", t.Number)
 		}
 	}
 	// If the failed request was the last and the only one of its turn, repeat that whole turn. A

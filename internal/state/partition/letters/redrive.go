@@ -77,7 +77,7 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string)
 		refusal = calls.CheckArguments(ctx, again, opRedrive, func() string { return "dead letter " + id.String() }, arguments)
 	}
 	if refusal == nil {
-		refusal = calls.CheckCapacity(ctx, k, 1, size)
+		refusal = calls.CheckCapacityNow(ctx, k, size)
 	}
 	if refusal != nil {
 		return nil, refusal
@@ -124,7 +124,7 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 	}
 	if !l.IsMessage() {
 		arguments := l.Arguments(ctx.Tx)
-		if refusal := calls.CheckCapacity(ctx, k, 1, call.Size(arguments)); refusal != nil {
+		if refusal := calls.CheckCapacityNow(ctx, k, call.Size(arguments)); refusal != nil {
 			return nil, refusal
 		}
 		retention.DropLetter(ctx, l.Letter)
@@ -164,7 +164,7 @@ func checkReadmission(ctx *apply.Context, k *socket.Socket, a *messages.Arrival,
 		return messages.Errorf(messages.Conflict, opRedrive, subject, "this message contains only one argument, but function %s now needs all its arguments in one message", k.Config.Name).
 			WithHint("send all arguments with `flowcli task run`, or restore the plugs (connections) that supplied them")
 	default:
-		return calls.CheckCapacity(ctx, k, 1, call.Size(gate.Single(a.Argument, value)))
+		return calls.CheckCapacityNow(ctx, k, call.Size(gate.Single(a.Argument, value)))
 	}
 	in, ok := gates.InputFor(k, inputs, a.Plug, a.Argument)
 	if !ok {

@@ -102,7 +102,7 @@ func backfill(ctx *apply.Context, c *messages.Backfill) (*messages.Reply, *messa
 	result := &messages.Ticked{}
 	for _, nominal := range c.Ticks {
 		if id := NamedTickID(k.ID, c.Name, nominal, ctx.Group); !calls.Known(ctx, id) {
-			if refusal := calls.CheckCapacity(ctx, k, 1, call.Size(TickArguments(c.Call, nominal))); refusal != nil {
+			if refusal := calls.CheckCapacityNow(ctx, k, call.Size(TickArguments(c.Call, nominal))); refusal != nil {
 				result.Stopped = refusal.Info()
 				break
 			}
