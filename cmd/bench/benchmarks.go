@@ -41,6 +41,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	apps.DurableLoads,
 	apps.ActorCosts,
 	apps.GoFunctions,
+	apps.WaitingCalls,
 	apps.OtherModule,
 	apps.ExpressionLoads,
 	calls.KafkaSource,

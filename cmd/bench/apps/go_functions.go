@@ -36,7 +36,8 @@ func GoFunctions(ctx context.Context, o harness.Options, dir string, r *report.R
 	}
 	defer w.Close()
 	b := goBench{w, filepath.Join(w.Dir, "project"), r}
-	if err := b.deploy(ctx); err != nil {
+	plain, shared := []string{"--name=go", fmt.Sprint("--concurrency=", harness.Slots)}, []string{"--prefix=shared", "--concurrency=100", "--call-cpus=0.01"}
+	if err := b.deploy(ctx, "cmd/bench/testdata/go", plain, shared); err != nil {
 		return err
 	}
 	for _, load := range [][2]string{{"plain calls", ".same"}, {"methods", ".Counter.add"}, {"durable functions of three calls", ".three_steps"}} {
@@ -50,8 +51,9 @@ func GoFunctions(ctx context.Context, o harness.Options, dir string, r *report.R
 	return errors.Join(pythonErr, goErr, b.sleepers(ctx), b.reloads(ctx, o.Builds))
 }
 
-func (b goBench) deploy(ctx context.Context) error {
-	if err := os.CopyFS(b.project, os.DirFS("cmd/bench/testdata/go")); err != nil {
+// deploy spawns a program once with each list of flags.
+func (b goBench) deploy(ctx context.Context, program string, spawns ...[]string) error {
+	if err := os.CopyFS(b.project, os.DirFS(program)); err != nil {
 		return err
 	}
 	if _, err := gosdk.Install(ctx, b.project); err != nil {
@@ -61,7 +63,7 @@ func (b goBench) deploy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, flags := range [][]string{{"--name=go", fmt.Sprint("--concurrency=", harness.Slots)}, {"--prefix=shared", "--concurrency=100", "--call-cpus=0.01"}} {
+	for _, flags := range spawns {
 		if out, err := b.flowcli(ctx, append([]string{"spawn", "-g", repository, "--app", "."}, flags...)...).CombinedOutput(); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
 		}
