@@ -26,20 +26,30 @@ Action = dict[str, Any]
 
 
 class Language(NamedTuple):
+    setting: tuple[str, str, str]  # sets the concurrency: a file, a text in it, and what to insert after that text
     options: tuple[str, ...] = ()  # for flowcli spawn
-    shares_workers: bool = False
+    shares_workers: bool = False  # with --call-cpus alone
 
 
-LANGUAGES = {"python": Language(shares_workers=True), "nodejs": Language(), "go": Language(("--app=.",), shares_workers=True)}
+LANGUAGES = {
+    "python": Language(("pyproject.toml", "[tool.elasticcode]\n", "concurrency = 100\n"), shares_workers=True),
+    "nodejs": Language(("package.json", '"elasticcode": {', ' "concurrency": 100,')),
+    "go": Language(("suite.go", "flow.Main(", "flow.ForAll(flow.Concurrency(100)),"), ("--app=.",), shares_workers=True),
+}
 
 
 class Project:
     """A deployed copy of a language's folder."""
 
-    def __init__(self, node: testing.Node, language: str, replays: bool, options: tuple[str, ...]) -> None:
+    def __init__(self, node: testing.Node, language: str, replays: bool, concurrent: bool, options: tuple[str, ...]) -> None:
         self.node, self.language, self.options = node, language, (*LANGUAGES[language].options, *options)
         self.folder = node.directory / language
         shutil.copytree(HERE / language, self.folder)
+        if concurrent:
+            name, place, setting = LANGUAGES[language].setting
+            (self.folder / name).write_text((self.folder / name).read_text("utf-8").replace(place, place + setting), "utf-8")
+        else:
+            self.options += ("--concurrency=2",)
         if language == "go":
             node.flowcli("sdk", "go", str(self.folder))
         self.marker = uuid.uuid4().hex  # a file that only this copy and its checkouts have
@@ -50,7 +60,7 @@ class Project:
 
     def deploy(self, release: str) -> None:
         (self.folder / "release.txt").write_text(release)
-        self.node.spawn(None, f"--name={self.language}", "--concurrency=2", *self.options, directory=self.folder)
+        self.node.spawn(None, f"--name={self.language}", *self.options, directory=self.folder)
 
     def workers(self) -> Iterator[int]:
         """Yields the processes that run in the node's checkouts of this copy. The node's own list can lag."""

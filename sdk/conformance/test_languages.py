@@ -24,6 +24,7 @@ CASES: dict[str, Any] = {f"{file.stem}: {name}": case for file in sorted(HERE.gl
 class Cached(unittest.TestCase):
     languages = list(LANGUAGES)
     replays = False
+    concurrent = False
     options: tuple[str, ...] = ()
 
     def setUp(self) -> None:
@@ -38,8 +39,10 @@ class Cached(unittest.TestCase):
             title = f"{name} in {language}" + (f" and {other}" if case.get("pairs") else "")
             if (other != language and not case.get("pairs")) or not re.search(os.environ.get("CASES", ""), title):
                 continue
+            if case.get("concurrent") and not self.concurrent:
+                continue
             for needed in sorted({language, other} - projects.keys()):
-                projects[needed] = Project(self.node, needed, self.replays, self.options)
+                projects[needed] = Project(self.node, needed, self.replays, self.concurrent, self.options)
             has_gap = {language, other} & case.get("gaps", {}).keys()
             with self.subTest(title), self.assertRaises(AssertionError, msg="a declared gap passes") if has_gap else contextlib.nullcontext():
                 Run(projects[language], other).run(case["do"])
@@ -53,6 +56,10 @@ class Replayed(Cached):
 class Shared(Cached):
     languages = [name for name, language in LANGUAGES.items() if language.shares_workers]
     options = ("--call-cpus=0.01",)
+
+
+class Concurrent(Cached):
+    concurrent = True
 
 
 if __name__ == "__main__":

@@ -63,7 +63,7 @@ var stages = []stage{
 	{name: "conformance", suite: check, about: "the guarantees of every way to send a call", after: []string{"binaries", "basic-env"},
 		script: `python3 sdk/python/tests/conformance/test_conformance.py -v`},
 	{name: "languages", suite: check, about: "the same functions in every language", after: []string{"binaries", "python-env"},
-		each: `echo Cached Replayed Shared`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
+		each: `echo Cached Replayed Shared Concurrent`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
 	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
 		each: matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000; ` + unittest("python3")},
 	{name: "develop", suite: check, about: "editing and debugging under flowcli dev", after: []string{"binaries", "python-env", "npm"}, programs: []string{"node"},

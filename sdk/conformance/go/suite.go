@@ -64,6 +64,7 @@ func main() {
 		durable("lost_race", lostRace), durable("double_amount", doubleAmount),
 		durable("reserve", reserve), durable("order", order), durable("remind_twice", remindTwice), durable("return_early", returnEarly),
 		durable("stubborn", stubborn), durable("overdue", overdue),
+		task("meet", meet), durable("meet_in_step", meetInStep), method("Counter.meet", (*counter).meet),
 	)
 }
 
@@ -360,3 +361,24 @@ func stubborn(d *flow.Durable, log string) (string, error) {
 func overdue(d *flow.Durable, log string) (string, error) {
 	return flow.Step(d, "hold", lock, log, flow.TimeLimit(500*time.Millisecond), flow.Retries(10), flow.RetryDelay(time.Millisecond)).Wait(d)
 }
+
+// Concurrency
+
+// meet waits until nine calls are running.
+func meet(_ context.Context, log string) (int, error) {
+	if err := write(log, "here"); err != nil {
+		return 0, err
+	}
+	for ; ; time.Sleep(10 * time.Millisecond) {
+		text, err := os.ReadFile(log)
+		if count := strings.Count(string(text), "\n"); count >= 9 || err != nil {
+			return count, err
+		}
+	}
+}
+
+func meetInStep(d *flow.Durable, log string) (int, error) {
+	return flow.Step(d, "meet", meet, log).Wait(d)
+}
+
+func (*counter) meet(_ *flow.Tx, log string) (int, error) { return meet(context.Background(), log) }

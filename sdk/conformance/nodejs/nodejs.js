@@ -2,6 +2,7 @@
 import { appendFileSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { Event, StoredMap, call, connect, continueAsNew, event, shield, sleep, step, thisCall } from "elasticcode";
 
 const RELEASE = readFileSync(new URL("release.txt", import.meta.url), "utf8");
@@ -130,6 +131,11 @@ export class Counter {
     return this.total;
   }
 
+  /** @param {string} log */
+  meet(log) {
+    return meet(log);
+  }
+
   /** @readonly */
   read() {
     return this.total;
@@ -245,4 +251,21 @@ export async function stubborn(log) {
 /** @durable @param {string} log */
 export async function overdue(log) {
   return step("hold", () => lock(log, !statSync(log).size), { timeLimit: "500ms", retries: 10, retryDelay: "1ms" });
+}
+
+// Concurrency
+
+/** @param {string} log */
+export async function meet(log) {
+  write(log, "here");
+  for (;;) {
+    const count = readFileSync(log, "utf8").split("\n").length - 1;
+    if (count >= 9) return count;
+    await pause(10);
+  }
+}
+
+/** @durable @param {string} log */
+export async function meet_in_step(log) {
+  return step("meet", () => meet(log));
 }

@@ -155,6 +155,9 @@ class Counter:
             raise Declined()
         return self.total
 
+    def meet(self, log: str) -> int:
+        return meet(log)
+
     @readonly
     def read(self) -> int:
         return self.total
@@ -304,3 +307,19 @@ async def stubborn(log: str) -> Any:
 async def overdue(log: str) -> Any:
     """Runs a step that ignores its time limit once."""
     return await step("hold", lambda: asyncio.to_thread(_lock, log, not os.path.getsize(log)), time_limit="500ms", retries=10, retry_delay="1ms")
+
+
+# Concurrency
+
+
+def meet(log: str) -> int:
+    """Waits until nine calls are running."""
+    _write(log, "here")
+    while (count := Path(log).read_text().count("\n")) < 9:
+        time.sleep(0.01)
+    return count
+
+
+@durable
+async def meet_in_step(log: str) -> int:
+    return await step("meet", lambda: meet(log))
