@@ -155,6 +155,22 @@ func TestSlowConstructorIsReportedOnce(t *testing.T) {
 	})
 }
 
+func TestSharedProcessReportsASlowConstructorOnlyWithTheSetting(t *testing.T) {
+	for name, env := range map[string]messages.Environment{"Python": module(t, pythonInstances), "Node.js": nodeModule(t, nodeInstances)} {
+		w := work("slow", "Slow.calls", `"ada"`)
+		w.Kind, w.ActorID = messages.FunctionKind_FUNCTION_METHOD, "ada"
+		if d := newTestPool(t, env).join().execute(w); d.Changes.GetLoadTime() < 10 {
+			t.Errorf("%s: %s, with the changes %v", name, nodeSummary(d), d.Changes)
+		}
+	}
+	w := work("slow", "Slow.calls", `"ada"`)
+	w.Kind, w.ActorID = messages.FunctionKind_FUNCTION_METHOD, "ada"
+	l := lanes(t, 1, 2, pythonInstances+"    async def calls(self): pass\n")[0]
+	if d := l.execute(w); d.Outcome != messages.Outcome_OK || d.Changes.GetLoadTime() != 0 {
+		t.Errorf("without the setting: %s, with the changes %v", nodeSummary(d), d.Changes)
+	}
+}
+
 func TestIdleInstancesFitTheMemoryLimit(t *testing.T) {
 	const limit = 256 // MiB
 	// The allocator keeps the memory of the smaller instances. The larger ones need over a quarter of the limit.
