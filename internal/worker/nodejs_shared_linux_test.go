@@ -201,14 +201,16 @@ func TestSharedNodeJSDiscardsAnInterruptedInstance(t *testing.T) {
 	p := newNodePool(t, `exports.Box = class {
   #calls = 0
   count() { return ++this.#calls }
-  async hold() { this.changed = true; elasticcode.call("mail.send"); this.#calls++; await aborted() }
+  async hold(changes) { if (changes) this.changed = true; elasticcode.call("mail.send"); this.#calls++; await aborted() }
 }`)
 	expectEnd(p.start("Box.count", `"a"`), `OK 1`)
 	expectEnd(p.start("Box.count", `"b"`), `OK 1`)
-	held := p.start("Box.hold", `"a"`)
-	held.Terminate(limit)
-	expectEnd(held, `RELEASED Error: interrupted`)
-	expectEnd(p.start("Box.count", `"a"`), `OK 1`)
+	for _, changes := range []string{"true", "false"} {
+		held := p.start("Box.hold", `"a"`, changes)
+		held.Terminate(limit)
+		expectEnd(held, `RELEASED Error: interrupted`)
+		expectEnd(p.start("Box.count", `"a"`), `OK 1`)
+	}
 	expectEnd(p.start("Box.count", `"b"`), `OK 2`)
 }
 
@@ -249,6 +251,17 @@ exports.last = async () => { await gate("sent"); await new Promise(setImmediate)
 	expectEnd(other, `OK "sent"`)
 	expectEnd(stubborn, `RELEASED Error: interrupted log="Refused\n"`)
 	expectEnd(last, `OK null`)
+}
+
+// The client sends the calls of one turn of the event loop together, after the first sender has failed.
+func TestSharedNodeJSFailedCallLeavesASharedRequestAlone(t *testing.T) {
+	p := newNodePool(t, `const flow = elasticcode.connect()
+exports.fails = () => { const sent = flow.socket("a.b").enqueue(); gate("sent").open(); Promise.reject(new Error("own")); return sent }
+exports.other = async () => { await gate("sent"); return (await flow.socket("c.d").enqueue()).id }`)
+	p.nodeAPI()
+	other := p.start("other")
+	expectEnd(p.start("fails"), `EXCEPTION Error: own`)
+	expectEnd(other, `OK "b"`)
 }
 
 func TestSharedNodeJSInterruptsWaitsForOtherCalls(t *testing.T) {
