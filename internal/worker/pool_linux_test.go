@@ -490,6 +490,10 @@ func TestSeededFaultsHitOnlyTheirOwnCalls(t *testing.T) {
 	}
 	inEachRuntime(t, func(t *testing.T, p *testPool) {
 		p.env.Sharing.Processes, p.stuckAfter = 2, 100*time.Millisecond
+		seeds := seeds
+		if p.env.Language == messages.Go { // its processes are cheap
+			seeds *= 8
+		}
 		for seed := range seeds {
 			runFaults(t, p, seed, calls)
 		}
