@@ -4,7 +4,7 @@ import "slices"
 
 // faultKinds are the faults that a run can have.
 func faultKinds() []kind {
-	return slices.Concat(nodeFaults(), networkFaults(), diskFaults(), tailFaults(), workerFaults(), poolKinds())
+	return slices.Concat(nodeFaults(), networkFaults(), diskFaults(), tailFaults(), workerFaults(), poolKinds(), secondNetworkFaults())
 }
 
 // nodes returns the machines of all servers, including those that joined later.

@@ -41,7 +41,7 @@ func (n *network) on(l link) *condition {
 
 func (n *network) cut(l link) bool {
 	c := n.conditions[l]
-	return c != nil && c.cuts > 0
+	return c != nil && c.cuts > 0 || n.world.isolates(l)
 }
 
 // loses reports whether a link fails to carry a message, because it is cut or the message is too large.

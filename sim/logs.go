@@ -58,6 +58,9 @@ func (l *Log) indexes() []uint64 { return slices.Sorted(maps.Keys(l.entries)) }
 func hostEntry(m *machine, memory api.Memory, stack []uint64) {
 	group, index, entry := messages.GroupID(uint32(stack[0])), uint64(uint32(stack[1])), shown(memory, stack[2], stack[3])
 	m.seen(entry, "entry %d %d", group, index)
+	if m.foreign.stranger {
+		return
+	}
 	w := m.world
 	// A node can apply entries of several groups at one instant. Distinct times preserve their order.
 	w.lastEntry = max(w.now-epoch, w.lastEntry+1)

@@ -43,6 +43,7 @@ type machine struct {
 	damaged    bool   // the disk holds something that nobody wrote there
 	rolledBack bool   // the disk has returned to an earlier state
 	repair     repairState
+	foreign    foreignState
 
 	onApplied func(group string) // called when a replica applies an entry; can be nil
 

@@ -70,6 +70,6 @@ func (w *World) other(m *machine) *machine {
 
 // join lets the machine's node join another one's network when it starts.
 func (m *machine) join(member *machine) {
-	m.env = slices.DeleteFunc(m.env, func(e [2]string) bool { return e[0] == "SIM_JOIN" })
+	m.unsetEnv("SIM_JOIN")
 	m.env = append(m.env, [2]string{"SIM_JOIN", member.address().String() + ":7462"})
 }

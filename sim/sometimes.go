@@ -42,6 +42,7 @@ var allSometimes = []sometimes{
 	{"a damaged server was repaired", exactly(noteRepaired)},
 	{"a crash or a full disk interrupted a repair", exactly(noteInterrupted)},
 	{"a replica was in doubt", begins(noteDoubts)},
+	{"a server parked because of a second network", exactly(noteParkedForeign)},
 	{"a node was replaced", exactly("replaced")},
 	{"a node that was removed ended when it came back", func(h History) bool { return endedSaying(h, saysRemoved) }},
 	{"a node went back to the release before and was refused", func(h History) bool { return endedSaying(h, saysOutdated) }},

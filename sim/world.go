@@ -85,6 +85,8 @@ type World struct {
 	lastEntry int64        // when a replica last applied an entry
 	broken    []Violation  // of promises that the world itself looks at
 	over      bool         // what dies now dies because the run is over
+
+	superseded bool // a recovered network has replaced this one; see oldServers
 }
 
 // Result is what a run gave.
@@ -238,6 +240,9 @@ func (w *World) serverEnv(index int) [][2]string {
 	if w.has(faultDecay) {
 		env = append(env, [2]string{"SIM_SCRUB", "1"})
 	}
+	if w.hasSecret() {
+		env = append(env, [2]string{"SIM_SECRET", "1"})
+	}
 	if zones := w.options.Zones; zones > 0 {
 		env = append(env, [2]string{"SIM_ZONE", "z" + strconv.Itoa(1+index%zones)})
 	}
@@ -287,6 +292,9 @@ func (w *World) note(m *machine, line string) {
 		line = w.backedUp(line)
 	}
 	m.seen(nil, "note %s", line)
+	if w.followForeign(m, line) {
+		return
+	}
 	if m.removed && strings.HasPrefix(line, "leading ") && w.unheard(m) {
 		w.record(m.name, m.boots, noteUnheard)
 	}

@@ -37,6 +37,14 @@ func main() {
 const basePort = 7460
 
 func runNode() error {
+	if os.Getenv("SIM_SUCCESSOR") != "" {
+		return runSuccessor()
+	}
+	if os.Getenv("SIM_SECRET") != "" {
+		if err := writeSecret(); err != nil {
+			return err
+		}
+	}
 	ip := twin.Own().String()
 	level := slog.LevelError + 4
 	if text := os.Getenv("SIM_LOG"); text != "" {
@@ -59,7 +67,7 @@ func runNode() error {
 	n, err := node.New(config.Config{
 		Zone: os.Getenv("SIM_ZONE"), SpreadDelay: spreadDelay, ScrubDelay: scrubDelay, External: externalCode(),
 		Data: "/data", Runtime: "/run", Name: os.Getenv("SIM_NAME"), Role: os.Getenv("SIM_NODE_ROLE"), Grace: grace,
-		Bind: ip, Advertise: ip, Port: basePort, Insecure: true, Join: words("SIM_JOIN"),
+		Bind: ip, Advertise: ip, Port: basePort, Insecure: true, Join: words("SIM_JOIN"), Restored: os.Getenv("SIM_RESTORED") != "",
 		FeatureLevel: os.Getenv("SIM_FEATURES"), CPUs: int(number("SIM_CPUS")), Snapshot: number("SIM_SNAPSHOT"), Watchdog: []string{"none"}, Announce: os.Stderr,
 		Logger: slog.New(repairs{denials{slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level})}}),
 	})
