@@ -28,6 +28,7 @@ var formats = []pebble.FormatMajorVersion{
 	pebble.FormatValueSeparation, // 10
 	pebble.FormatValueSeparation, // 11
 	pebble.FormatValueSeparation, // 12
+	pebble.FormatValueSeparation, // 13
 }
 
 // formatOf returns the format for a feature level. Levels past the table use its last format.
