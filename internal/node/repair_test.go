@@ -41,7 +41,7 @@ func newSupervised(t *testing.T, dir, name string, join ...string) *supervised {
 
 func (s *supervised) start(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
-	ended, err := make(chan struct{}), error(shutdown.ErrRestart)
+	ended, err := make(chan struct{}), shutdown.ErrRestart
 	go func() {
 		defer close(ended)
 		for errors.Is(err, shutdown.ErrRestart) && ctx.Err() == nil {

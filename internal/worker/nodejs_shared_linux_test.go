@@ -125,9 +125,10 @@ exports.stepped = (i) => step("meet", () => meet(i))`)
 	for i := range 90 {
 		n := strconv.Itoa(i)
 		w := p.work("task", n)
-		if i%3 == 1 {
+		switch i % 3 {
+		case 1:
 			w = p.work("Box.meet", `"box`+n+`"`, n)
-		} else if i%3 == 2 {
+		case 2:
 			w = p.firstSteps("stepped", n)[0]
 		}
 		w.Trace = "trace" + n
