@@ -22,7 +22,12 @@ func nodeWithSecret(t *testing.T, c config.Config) *Node {
 	t.Helper()
 	c.Announce = io.Discard
 	c.Key = strings.Repeat("A", 43) + "=" // an explicit gossip key, because this test has no gossip
-	n := &Node{config: c, place: &host.Place{Path: c.Data}, log: slog.New(slog.DiscardHandler), stopping: t.Context()}
+	directory, err := identity.Open(t.TempDir(), "a", "a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { directory.Close() })
+	n := &Node{config: c, place: &host.Place{Path: c.Data, Directory: directory}, log: slog.New(slog.DiscardHandler), stopping: t.Context()}
 	n.boundary.Now = time.Now
 	n.self = membership.NewSelf(identity.Identity{}, n.place, c.Announce)
 	if err := n.openTrust(); err != nil {

@@ -19,6 +19,19 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
+// missingSecret returns a condition if this server has lost a secret that it still needs. A network
+// without authentication may have stopped using its secret.
+func (n *Node) missingSecret() error {
+	lost := n.lostSecret(fs.ErrNotExist)
+	if lost == nil || n.config.Access == model.Open {
+		return nil
+	}
+	if closed, _ := storedModel(n.boundary.KV, func(v kv.View) bool { a := model.ReadAccess(v); return a.Closed || !a.Founded }); !closed {
+		return nil
+	}
+	return lost
+}
+
 // openTrust loads the network secret, if there is one, and derives the node's identity from it.
 func (n *Node) openTrust() error {
 	if err := n.openCertificate(); err != nil {
@@ -28,10 +41,9 @@ func (n *Node) openTrust() error {
 	if err != nil {
 		return err
 	}
-	if lost := n.lostSecret(fs.ErrNotExist); secret == nil && lost != nil {
-		// A network without authentication may have given up its secret.
-		if closed, _ := storedModel(n.boundary.KV, func(v kv.View) bool { a := model.ReadAccess(v); return a.Closed || !a.Founded }); closed && n.config.Access != model.Open {
-			return lost
+	if secret == nil {
+		if err := n.missingSecret(); err != nil {
+			return err
 		}
 	}
 	if secret == nil && !n.config.Insecure && !config.IsLoopback(n.config.Bind) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/elasticcode/flow/cmd/bench/harness"
 	"github.com/elasticcode/flow/cmd/bench/report"
+	"github.com/elasticcode/flow/messages"
 )
 
 const (
@@ -49,20 +50,35 @@ func WaitingCalls(ctx context.Context, o harness.Options, dir string, r *report.
 
 // wait runs calls that wait, and returns the most that ran at once.
 func (b goBench) wait(ctx context.Context, calls, seconds int) (atOnce int, err error) {
-	group, ctx := errgroup.WithContext(ctx)
-	running := make([]int, calls)
-	for i := range running {
-		group.Go(func() error {
-			call, err := b.Clients[0].Run(ctx, "waits.wait", seconds)
-			if err != nil {
-				return err
-			}
-			if running[i], err = strconv.Atoi(call.GetResult()); err != nil {
-				return fmt.Errorf("call %s is %s: %v", call.GetId(), call.GetState(), call.GetError())
-			}
-			return nil
-		})
+	network, ids, running := b.Clients[0], make([]string, calls), make([]int, calls)
+	err = forEach(ctx, calls, func(ctx context.Context, i int) error {
+		data := strconv.Itoa(seconds)
+		accepted, err := network.Submit(ctx, &messages.RunRequest{Socket: "waits.wait", Data: &data})
+		ids[i] = accepted.GetId()
+		return err
+	})
+	if err != nil {
+		return 0, err
 	}
-	err = group.Wait()
+	err = forEach(ctx, calls, func(ctx context.Context, i int) error {
+		call, err := network.Result(ctx, ids[i], harness.StartLimit)
+		if err != nil {
+			return err
+		}
+		if running[i], err = strconv.Atoi(call.GetResult()); err != nil {
+			return fmt.Errorf("call %s is %s: %v", call.GetId(), call.GetState(), call.GetError())
+		}
+		return nil
+	})
 	return slices.Max(running), err
+}
+
+// forEach makes n requests, with fewer in flight than a node accepts.
+func forEach(ctx context.Context, n int, request func(ctx context.Context, i int) error) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(durableInFlight)
+	for i := range n {
+		group.Go(func() error { return request(ctx, i) })
+	}
+	return group.Wait()
 }

@@ -39,7 +39,7 @@ func TestNodeJSTagIsHonouredOrReported(t *testing.T) {
 		{"/** @task(retries=3) */ export function called() {}", misspelt, misspelt},
 		{"/** @actor */ export class A { /** @readOnly */ count() {} }", misspelt, misspelt},
 		{"/** @task per=id retries: 3 */ export function colon(id) {}", "cannot be read", "cannot be read"},
-		{"/** @task alone */ export function f() {}\n/** @actor alone */ export class A { m() {} }", "", ""},
+		{"/** @task alone */ export function f() {}\n/** @actor alone */ export class Lone { m() {} }", "", ""},
 		{"/** @actor run_ahead */ export class Busy { take() {} }", "", ""},
 		{"/** @author Ada\n@tasks/queue */ export function authored() {}", "", ""},
 		{"/** @readonly */ const limit = 3; // a @durable function reads it\nlet other", "", ""},

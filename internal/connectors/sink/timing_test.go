@@ -90,7 +90,7 @@ func TestLateSuccessDoesNotConfirmLaterCalls(t *testing.T) {
 			}
 			return nil
 		})
-		if !slices.Equal(writes, []string{"1", "12"}) || connections != 1 || !slices.Equal(reported, []string{errUnresponsive.Error()}) {
+		if !slices.Equal(writes, []string{"1", "12"}) || connections != 1 || !slices.Equal(reported, []string{"timed out after 1m0s: " + errUnresponsive.Error()}) {
 			t.Errorf("wrote %q on %d connections, and reported %q", writes, connections, reported)
 		}
 		p.wantProgress(t, "A: 2 arrived, 0 missed, 0 behind; B: 0 arrived, 0 missed, 0 behind")
