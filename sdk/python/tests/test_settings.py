@@ -32,6 +32,7 @@ GROUPS = [
         "missed": ("run_once", "missed", "run_once"),
         "overlap": ("skip", "overlap", "skip"),
         "description": ("a, b", "description", "a, b"),
+        "alone": (True, "alone", True),
     },
     {
         "per": ("n", "per", "n"),
