@@ -18,6 +18,11 @@ const (
 	openFactor = 4
 	// occupancyInterval is how often the agent counts the occupied slots while it could open more.
 	occupancyInterval = 25 * time.Millisecond
+	// A slot is occupied if its calls take slowAverage, or its running call is slow. On a busy machine, even
+	// an empty call can take tens of milliseconds, especially on a slot whose other calls were short.
+	slowAverage   = 3 * time.Millisecond
+	firstCallSlow = 100 * time.Millisecond
+	shortCallSlow = 400 * time.Millisecond
 	// closeAfter is how long most slots must have been unoccupied before some are closed.
 	closeAfter = 30 * time.Second
 )
@@ -48,10 +53,16 @@ func (s *slot) publishOccupancy(c actor.Context) {
 	case len(s.queue) == 0 || s.starting():
 		s.occupied.Store(0)
 		return
-	case s.fed == 0 || s.measured.average >= pipelined:
+	case s.fed == 0 && s.cpu.isQueued() || s.measured.average >= slowAverage:
 		s.occupied.Store(1)
-	default:
+	case s.fed == 0:
+		s.occupied.Store(0)
+	case s.measured.average == 0 && s.key.number < minOpenSlots:
+		s.occupied.Store(s.since.Add(firstCallSlow).UnixNano())
+	case s.measured.average == 0: // slow calls have opened this slot
 		s.occupied.Store(s.since.Add(tooLong).UnixNano())
+	default:
+		s.occupied.Store(s.since.Add(shortCallSlow).UnixNano())
 	}
 	if s.job.opened.watched.CompareAndSwap(false, true) {
 		c.Send(c.Parent(), &occupancyDue{})
