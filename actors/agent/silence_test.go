@@ -166,7 +166,7 @@ func TestAttemptIsLostAtItsTimeout(t *testing.T) {
 }
 
 func TestAttemptBehindATunnelSurvivesALongerSilence(t *testing.T) {
-	for lostAfter, want := range map[time.Duration]time.Duration{0: leader.TunnelTimeout, 10 * time.Second: 10 * time.Second} {
+	for lostAfter, want := range map[time.Duration]time.Duration{0: leader.LongTimeout, 10 * time.Second: 10 * time.Second} {
 		inSilentWorld(t, 1, lostAfter, func(t *testing.T, w *silentWorld) {
 			w.tunneled.Store(true)
 			id := w.start("hang")

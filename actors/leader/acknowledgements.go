@@ -17,8 +17,8 @@ const (
 	// tokenLifetime is how long a keep-alive can echo an acknowledgement's token and still count. A
 	// node that can send but not receive is therefore silent.
 	tokenLifetime = 2 * time.Second
-	// tunnelTokenLifetime replaces it for a node that joined by URL, whose link may have long queues.
-	tunnelTokenLifetime = 10 * time.Second
+	// longTokenLifetime replaces it for a session with LongTimeout, whose messages may wait in long queues.
+	longTokenLifetime = 10 * time.Second
 	// verifyEvery is the minimum time between two checks of leadership for acknowledgements.
 	verifyEvery = 500 * time.Millisecond
 )
@@ -63,7 +63,7 @@ func (a *acknowledgements) recent(token int64, lifetime time.Duration) bool {
 // idle network needs no such checks.
 func (l *leader) acknowledge(c actor.Context, m *messages.KeepAlive, state messages.SessionState) (counts bool) {
 	switch {
-	case !l.acks.recent(m.Echo, tokenLifetime) && !(l.acks.recent(m.Echo, tunnelTokenLifetime) && l.isTunneled(m.Session)):
+	case !l.acks.recent(m.Echo, tokenLifetime) && !(l.acks.recent(m.Echo, longTokenLifetime) && l.hasLongTimeout(m.Session)):
 		l.sendAck(c, m, &messages.KeepAliveAck{})
 		return false
 	case len(m.Held) == 0 && !m.Fenced:

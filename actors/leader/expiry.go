@@ -15,13 +15,18 @@ const (
 	maxSlotTimeout = time.Minute
 )
 
-// TunnelTimeout is the least time for which the attempts of a node that joined by URL survive a silence,
-// unless they have --lost-after. It covers a proxy's restart, and replacing a tunnel that went silent.
-const TunnelTimeout = 20 * time.Second
+// LongTimeout is the least time for which the attempts of some sessions survive a silence, unless they
+// have --lost-after. It covers a proxy's restart, and replacing a tunnel that went silent.
+const LongTimeout = 20 * time.Second
 
-// isTunneled reports whether a session's node has joined by URL.
-func (l *leader) isTunneled(session string) bool {
-	return l.config.Tunneled != nil && l.config.Tunneled(nodeOf(session))
+// hasLongTimeout reports whether a session's node has joined by URL, or is the leader's own process.
+// That process cannot have failed, so it is only overloaded, and retries would add to its load.
+func (l *leader) hasLongTimeout(session string) bool {
+	node := nodeOf(session)
+	if w := l.sessions.watched[session]; node == l.system.Node && w != nil && w.heard {
+		return true
+	}
+	return l.config.Tunneled != nil && l.config.Tunneled(node)
 }
 
 // wideExpiryInterval is the minimum time between two expiries for the calls of wide slots. Thousands of
@@ -65,12 +70,12 @@ func (l *leader) expireSlots(c actor.Context, session string) {
 	w := l.sessions.watched[session]
 	silence := time.Since(w.since)
 	m := &messages.ExpireSlots{Session: session, Silence: silence.Milliseconds()}
-	accepts, calls, tunneled := false, 0, l.isTunneled(session)
+	accepts, calls, long := false, 0, l.hasLongTimeout(session)
 	for _, s := range slots {
 		accepts = accepts || s.Accepts
 		timeout := SlotTimeout(s, silence)
-		if tunneled && s.Leases > 0 && s.LostAfter == 0 {
-			timeout = max(timeout, TunnelTimeout)
+		if long && s.Leases > 0 && s.LostAfter == 0 {
+			timeout = max(timeout, LongTimeout)
 		}
 		if silence < timeout {
 			if s.Wide {

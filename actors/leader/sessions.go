@@ -18,6 +18,9 @@ const downTimeout = time.Second
 // endAgain is how soon a session that is still silent is checked again.
 const endAgain = time.Second
 
+// stalledAfter is how long after a deadline the leader must notice it to count as stalled.
+const stalledAfter = 500 * time.Millisecond
+
 // sessions is what a leader knows of the sessions that hold credits. It is
 // pure: the clock is the caller's.
 type sessions struct {
@@ -30,6 +33,7 @@ type session struct {
 	deadline time.Time // when due returns the session
 	heard    bool      // a keep-alive has counted
 	over     bool      // the session must end, whatever its slots run
+	extended bool      // this silence has had its extension for a stalled leader
 }
 
 func newSessions() *sessions { return &sessions{map[string]*session{}} }
@@ -60,10 +64,10 @@ func (s *sessions) gone(m *nodeGone, now time.Time) {
 			continue
 		}
 		w.over = w.over || !m.suspected
-		if w.over || !w.heard {
+		if down := w.since.Add(downTimeout); w.over || !w.heard || down.Before(now) {
 			w.wake(now)
 		} else {
-			w.wake(w.since.Add(downTimeout))
+			w.wake(down)
 		}
 	}
 }
@@ -75,10 +79,15 @@ func (w *session) wake(at time.Time) {
 	}
 }
 
-// due gives the sessions whose time is over, and gives each a while to end.
+// due returns the sessions whose deadline has passed, and schedules their next check. A leader that
+// was stalled could not read keep-alives, so it first waits once more for them.
 func (s *sessions) due(now time.Time) (over []string) {
 	for name, w := range s.watched {
-		if !w.deadline.After(now) {
+		switch late := now.Sub(w.deadline); {
+		case late < 0:
+		case late > stalledAfter && !w.extended && !w.over:
+			w.extended, w.deadline = true, now.Add(SessionTimeout)
+		default:
 			over = append(over, name)
 			w.deadline = now.Add(endAgain)
 		}
