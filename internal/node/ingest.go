@@ -49,6 +49,11 @@ func (s sourceNetwork) Store(ctx context.Context, large []messages.Large, c *mes
 	return sinkPartition{s.rep, s.node}.Propose(ctx, c)
 }
 
+func (s sourceNetwork) VerifyLeader(ctx context.Context) error {
+	_, err := s.rep.ReadIndex(ctx)
+	return err
+}
+
 func (s sourceNetwork) Pressure(ctx context.Context, partition messages.GroupID, q *messages.PressureQuery) ([]*messages.Pressure, error) {
 	query := &messages.QueryRequest_Pressure{Pressure: q}
 	response, err := s.node.router.QueryLeader(ctx, &messages.QueryRequest{Group: uint32(partition), Query: query})

@@ -153,6 +153,8 @@ func (w *world) Store(_ context.Context, large []messages.Large, c *messages.Ing
 	})
 }
 
+func (w *world) VerifyLeader(context.Context) error { return w.do("verify", func() {}) }
+
 func callID(item *messages.IngestItem) messages.CallID {
 	return messages.CallIDFrom(slices.Concat(item.Call.GetId(), item.Publish.GetId(), item.Batch.GetFirst()))
 }

@@ -31,6 +31,8 @@ type Network interface {
 	// Store uploads large values to the partition, and then proposes a command. It returns a rejection
 	// as an error.
 	Store(ctx context.Context, large []messages.Large, c *messages.Ingest) error
+	// VerifyLeader returns an error unless a quorum confirms that this node leads the partition.
+	VerifyLeader(ctx context.Context) error
 	// Pressure returns the result of sources.QueryPressure in any partition.
 	Pressure(ctx context.Context, partition messages.GroupID, q *messages.PressureQuery) ([]*messages.Pressure, error)
 	// Connection returns the settings of a connection, with its secrets.

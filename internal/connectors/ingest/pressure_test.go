@@ -46,6 +46,28 @@ func TestSourceWaitsIfThePressureIsUnknown(t *testing.T) {
 	})
 }
 
+func TestOnlyTheLeaderStopsFetchingAndKeepsItsReader(t *testing.T) {
+	for _, leads := range []bool{true, false} {
+		inWorld(t, func(t *testing.T, w *world) {
+			s := w.stream("kafka", "app.f")
+			w.step(s)
+			w.step(s)
+			equal(t, "checks while it fetches", w.count("verify"), 0)
+			w.operations = nil
+			w.fail("pressure", 2, errInjected)
+			if leads {
+				w.step(s)
+				w.step(s)
+				equal(t, "operations", fmt.Sprint(w.history("verify", "fetch")), "[verify fetch fetch]")
+				return
+			}
+			w.fail("verify", 1, errInjected)
+			wantError(t, s.step(t.Context(), w), broker.ErrReopen)
+			equal(t, "requests to the broker", w.count("fetch"), 0)
+		})
+	}
+}
+
 func TestSourceWaitsUntilForwardedCallsAreDelivered(t *testing.T) {
 	for _, test := range []struct {
 		connection, target, subject string

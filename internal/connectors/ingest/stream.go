@@ -47,6 +47,7 @@ type stream struct {
 	stored   time.Time     // when messages were last stored
 	advanced time.Time     // the same, or when the source last expected none
 	busy     bool          // messages were stored since the lag was last measured with none to fetch
+	fetching bool          // the reader's last request was for messages
 	delay    time.Duration // before the next connection
 }
 
@@ -123,7 +124,7 @@ func (s *stream) session(ctx context.Context) error {
 		return err
 	}
 	defer reader.Close()
-	s.lagDue = time.Time{}
+	s.lagDue, s.fetching = time.Time{}, false
 	for ; ; s.delay = 0 {
 		if err := s.step(ctx, reader); err != nil {
 			return err
@@ -163,6 +164,12 @@ func (s *stream) load() error {
 // step fetches, stores and acknowledges one batch.
 func (s *stream) step(ctx context.Context, reader broker.Reader) error {
 	c, request := s.admit(ctx)
+	if s.fetching && request.Limit == 0 && !s.leads(ctx) {
+		// A reader that stops fetching makes way for the next leader's reader, but keeps the messages
+		// that it has received. This node could not store them, so later ones would overtake them.
+		return broker.ErrReopen
+	}
+	s.fetching = request.Limit > 0
 	batch, err := within(ctx, brokerTimeout, func(ctx context.Context) (broker.Batch, error) { return reader.Fetch(ctx, request) })
 	if err == nil {
 		err = s.refresh() // a deployment may have changed the target's signature during the fetch
@@ -199,6 +206,12 @@ func (s *stream) step(ctx context.Context, reader broker.Reader) error {
 		sleep(ctx, idleTime)
 	}
 	return ctx.Err()
+}
+
+func (s *stream) leads(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	return ctx.Err() == nil && s.network.VerifyLeader(ctx) == nil
 }
 
 func within[T any](ctx context.Context, limit time.Duration, do func(context.Context) (T, error)) (T, error) {
