@@ -282,11 +282,11 @@ exports.parent = (id) => flow.call(id).result()`)
 
 func TestSharedNodeJSUncaughtErrorFailsOnlyItsCall(t *testing.T) {
 	p := newNodePool(t, `
-const forever = () => (aborted().then(() => gate(thisCall().id).open()), new Promise(() => {}))
-exports.timer = () => { setTimeout(() => { throw new Error("own") }); return forever() }
-exports.rejects = () => { Promise.reject(new Error("own")); return forever() }
-exports.callback = () => { require("fs").stat("/", () => { throw new Error("own") }); return forever() }
-exports.exits = () => { setTimeout(() => process.exit(3)); return forever() }
+const stops = () => aborted().then(() => gate(thisCall().id).open())
+exports.timer = () => { setTimeout(() => { throw new Error("own") }); stops(); return new Promise(() => {}) }
+exports.rejects = () => { Promise.reject(new Error("own")); return stops() }
+exports.callback = () => { require("fs").stat("/", () => { throw new Error("own") }); return stops().then(() => { throw new Error("other") }) }
+exports.exits = () => { setTimeout(() => process.exit(3)); return stops() }
 exports.leaves = () => { gate("later").then(() => { throw new Error("stray") }) }
 gate("module").then(() => setTimeout(() => { throw new Error("stray") }))`)
 	other := p.start("wait", `"end"`)
@@ -302,6 +302,16 @@ gate("module").then(() => setTimeout(() => { throw new Error("stray") }))`)
 	}
 	p.call("open", `"end"`)
 	expectUnharmed(other)
+}
+
+func TestSharedNodeJSCallCleansUpBeforeAnUncaughtErrorEndsIt(t *testing.T) {
+	p := newNodePool(t, `exports.rejects = async () => {
+	Promise.reject(new Error("own"))
+	await aborted()
+	await new Promise(setImmediate)
+	console.log("cleaned up")
+}`)
+	expectEnd(p.start("rejects"), `EXCEPTION Error: own log="cleaned up\n"`)
 }
 
 func TestSharedNodeJSOutputWithoutACallGoesToTheNode(t *testing.T) {

@@ -50,6 +50,8 @@ class Call {
     this.interruption = null;
     /** Whether the API requests of its remaining code are refused. */
     this.isFenced = false;
+    /** Holds the uncaught error with which the call will fail. @type {{error: unknown} | null} */
+    this.uncaught = null;
     this.aborts = aborts;
     /** Ends the wait for the function's promise. It is set only during that wait. @type {((error: unknown) => void) | null} */
     this.fail = null;
@@ -123,9 +125,10 @@ class Call {
    */
   async wait(value, routed, respond) {
     try {
-      return respond(await new Promise((resolve, reject) => value.then(resolve, (this.fail = reject))));
+      const result = await new Promise((resolve, reject) => value.then(resolve, (this.fail = reject)));
+      return this.uncaught ? this.failure(this.uncaught.error, routed) : respond(result);
     } catch (error) {
-      return this.failure(error, routed);
+      return this.failure(this.uncaught ? this.uncaught.error : error, routed);
     } finally {
       this.fail = null;
     }

@@ -13,6 +13,7 @@ const { Call } = require('./call.cjs');
 const SLICE = 5; // of synchronous calls or of a replay, after which the waiting calls get a turn
 const OUTPUT_INTERVAL = 200; // for which output and progress may stay unsent
 const EXIT_GRACE = 2000; // for calls to stop after SIGTERM
+const FAILURE_GRACE = 2000; // for a function to stop after an uncaught error, which may have left its promise pending forever
 const MAX_UNSENT = 1 << 20; // bytes of output
 const NONE = Buffer.alloc(0);
 const { exit } = process; // the runner replaces it
@@ -161,7 +162,10 @@ class ConcurrentScheduler {
     // An interrupted call may still be cleaning up, and must not overlap its retry.
     if (!call?.fail || call.interruption || call.isFenced) return this.runner.strays.report(error);
     call.isFenced = true;
-    call.fail(error);
+    call.uncaught = { error };
+    (call.aborts ??= new AbortController()).abort(error);
+    this.waits.get(call)?.forEach((reject) => reject(error));
+    setTimeout(() => call.interruption || call.fail?.(error), FAILURE_GRACE);
   }
 
   /** Notifies the node while a call waits for another. @template T @param {AnyCall} call @param {Promise<T>} wait @returns {Promise<T>} */
