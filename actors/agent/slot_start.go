@@ -21,10 +21,11 @@ func (s *slot) start(c actor.Context) {
 // own spawns the owner of the slot's workers. If moved is not nil, it is the first worker.
 func (s *slot) own(c actor.Context, workers Workers, moved *workerHandle) {
 	// The producer runs in the owner's goroutine when the owner restarts.
-	system, env, processor, self, number := s.system, s.job.environment, s.job.name, c.Self(), s.key.number
-	env.Sharing, env.SkipManifest = s.job.sharing(), s.lane != nil
+	system, j, sharing, isLane, self, number := s.system, s.job, s.job.sharing(), s.lane != nil, c.Self(), s.key.number
 	o := func() actor.Actor {
-		return &owner{system: system, workers: workers, env: env, processor: processor, slot: self, number: number, moved: moved}
+		env := j.environment
+		env.Sharing, env.SkipManifest = sharing, isLane
+		return &owner{system: system, workers: workers, env: env, processor: j.name, slot: self, number: number, moved: moved}
 	}
 	s.owner = c.SpawnPrefix(actor.PropsFromProducer(o, s.system.OnPool()), "worker")
 	s.moveWorker(onSpawn)

@@ -110,25 +110,29 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 	if env.Sharing != nil && env.Sharing.Processes > 0 { // the agent counts those
 		processes = 0
 	}
+	module, described := env.Module, &env
+	if env.SkipManifest {
+		described = nil // so that thousands of lanes do not each keep a copy
+	}
 	w.Alive.Add(processes)
 	p, err := w.start(ctx, env, func(some ...worker.Event) {
 		all := make([]agent.Event, 0, len(some))
 		for _, e := range some {
 			e = masked.event(e)
 			if shared, ok := e.(worker.SharedOutput); ok {
-				w.logger.Info("output of concurrent calls", "module", env.Module, "output", string(shared.Text))
+				w.logger.Info("output of concurrent calls", "module", module, "output", string(shared.Text))
 				continue
 			}
 			if stray, ok := e.(worker.Stray); ok {
-				w.logger.Warn("uncaught error outside of a running call", "module", env.Module, "call", stray.Call, "error", stray.Error)
+				w.logger.Warn("uncaught error outside of a running call", "module", module, "call", stray.Call, "error", stray.Error)
 				continue
 			}
-			if _, ok := e.(worker.Ready); ok && env.SkipManifest {
+			if _, ok := e.(worker.Ready); ok && described == nil {
 				all = append(all, agent.Ready{})
 				continue
 			}
-			if ready, ok := e.(worker.Ready); ok && env.App == "" && env.Manifest != "" {
-				manifest, err := readModuleManifest(&env, ready.Manifest, masked)
+			if ready, ok := e.(worker.Ready); ok && described.App == "" && described.Manifest != "" {
+				manifest, err := readModuleManifest(described, ready.Manifest, masked)
 				all = append(all, agent.Ready{Manifest: manifest, Err: err})
 				continue
 			}
