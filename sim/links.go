@@ -17,7 +17,7 @@ type condition struct {
 	twice   float64 // share of packets that arrive a second time
 	held    float64 // share of packets that others overtake
 	tail    float64 // share of messages whose delay has a heavy tail
-	largest int     // larger packets are lost, and larger pieces of a stream stall it; 0: no limit
+	largest int     // unless it is 0, larger packets are lost, and larger pieces of a stream stall it
 	clogged int64   // nothing arrives until then, and then everything
 }
 

@@ -199,7 +199,7 @@ func TestTwoDamagedServersWaitForAnOperator(t *testing.T) {
 	w := newRepairable(t)
 	a, c := w.servers[0], w.servers[2]
 	oldA, oldC := a.id(), c.id()
-	// A folder in the place of the plan's temporary file keeps the first server from repairing itself
+	// A folder with the name of the plan's temporary file keeps the first server from repairing itself
 	// before the second has found its damage.
 	blockers := []string{filepath.Join(a.config.Data, "repair.new", "x"), filepath.Join(c.config.Data, "repair.new", "x")}
 	if err := errors.Join(os.MkdirAll(blockers[0], 0o700), os.MkdirAll(blockers[1], 0o700)); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// KindHealth asks whether a server can stand in for the sender. The request is a report, and the
+// KindHealth asks whether a server can replace the sender. The request is a report, and the
 // response is a health.
 const KindHealth = cluster.FirstFreeKind + 30
 
