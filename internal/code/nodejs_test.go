@@ -24,6 +24,11 @@ func TestNodeJSReaderFindsKindsAndSettings(t *testing.T) {
 			`Cart.ping(actor_id) method "" expire=90d; Cart.add(actor_id,sku,=n?) method "" expire=90d retries=2; ` +
 				`Cart.count(actor_id) readonly_method "" expire=90d; Cart.pay(actor_id) durable_method "" expire=90d`},
 		{"/** @actor */\nmodule.exports = class Cart { add() {} }", `Cart.add(actor_id) method ""`},
+		{"/** @task alone */ export function f() {}", `f() plain "" alone=true`},
+		{"/** @task retries=1 alone expire=1d */ export function f() {}", `f() plain "" retries=1 alone=true expire=1d`},
+		{"/** @task alone in its process */ export function f() {}", `f() plain "alone in its process"`},
+		{"/** @actor alone run_ahead */ export class A { f() {} }", `A.f(actor_id) method "" alone=true run_ahead=true`},
+		{"/** @actor run_ahead alone */ export class A { f() {} }", `A.f(actor_id) method "" run_ahead=true alone=true`},
 		{"/** @actor retries=1 run_ahead expire=1d */ export class A { f() {} }", `A.f(actor_id) method "" retries=1 run_ahead=true expire=1d`},
 		{"\n/** @durable */ export function f() {}", "line 2: f is durable, so it must be async"},
 		{"/** @durable */ export async function* f() {}", "line 1: f is durable, so it cannot be a generator"},

@@ -265,12 +265,15 @@ function commentOf(node, comments, tags) {
 
 const SETTING = /([A-Za-z_]\w*)=(?:"([^"\n]*)"|'([^'\n]*)'|(\S*))/g;
 const TAG = new RegExp(`(?<!\\S)@(task|durable|actor|readonly|webhook)(?!\\S)((?:\\s+${SETTING.source})*)`, 'g');
-// Only this setting can omit its value. Any other word after a tag begins the description.
+// Only these two settings can omit their values. Any other word after a tag begins the description.
 const BARE_SWITCH = new RegExp(`(?<!\\S)@actor(?:\\s+${SETTING.source})*\\s+run(?:_a|A)head(?!\\S)`, 'g');
+// A description can also begin with this word, so only settings may follow it on its line.
+const OTHER_SETTING = `(?:${SETTING.source}|run(?:_a|A)head)`;
+const BARE_ALONE = new RegExp(`(?<!\\S)@(?:task|actor|durable|readonly|webhook)(?:\\s+${OTHER_SETTING})*\\s+alone(?=[ \\t]+(?:@|${OTHER_SETTING})|\\s*$)`, 'gm');
 
 /** Splits a comment into its description, this product's tags, and their settings. @param {string} comment */
 function readComment(comment) {
-  comment = comment.replace(BARE_SWITCH, '$&=true');
+  comment = comment.replace(BARE_ALONE, '$&=true').replace(BARE_SWITCH, '$&=true');
   const tags = [...comment.matchAll(TAG)];
   const settings = tags.flatMap((tag) => [...tag[2].matchAll(SETTING)]).filter((word) => word[4] !== 'null');
   return {
