@@ -169,7 +169,7 @@ func (d *dispatcher) check() {
 	now := time.Now()
 	d.survey()
 	for _, p := range d.usable {
-		if p.pace.check(p.pending.length, p.cpuTime(now), now) {
+		if p.pace.check(p.pending.length, p.largestPending(), p.cpuTime(now), now) {
 			p.recallPending()
 		}
 		if p.isComputing() {
@@ -196,6 +196,14 @@ func (d *dispatcher) check() {
 			l.done(&Done{Call: l.queue[0].Call, Attempt: l.queue[0].Attempt, Outcome: messages.Outcome_RELEASED})
 		}
 	}
+}
+
+// largestPending returns the size of the largest call that has not started.
+func (p *loop) largestPending() (size int) {
+	for l := p.pending.first; l != nil; l = l.next {
+		size = max(size, l.size)
+	}
+	return size
 }
 
 func (p *loop) hasWindow() bool { return p.takes() && !p.stalled && p.pending.length < p.pace.window }

@@ -45,6 +45,7 @@ type Work struct {
 
 	stays    bool // it is never taken back; Send decides that
 	hasLimit bool // its frame includes the time limit; Send sets it
+	size     int  // of its frame; Send sets it
 }
 
 // Event is what a worker tells: Ready, Begun, Done or Exited. All events of a

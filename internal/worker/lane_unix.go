@@ -28,6 +28,7 @@ type Lane struct {
 	overdue  bool       // that call was cancelled, and has outlasted its grace period
 	sent     uint64     // identifies its dispatch within the pool
 	seq      uint64     // its sequence number in the process
+	size     int        // of its frame
 	said     callOutput // its output
 	own      *Process
 	ownEnded int64 // calls that its own process has completed

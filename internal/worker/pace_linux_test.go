@@ -24,12 +24,26 @@ func TestPaceTellsComputingFromWaitingForACPU(t *testing.T) {
 		{"nothing pending", 0, 0, time.Second, time.Second, false, maxWindow},
 	} {
 		p, start := pace{window: maxWindow}, time.Unix(1, 0)
-		if p.check(1, time.Hour, start) {
+		if p.check(1, 0, time.Hour, start) {
 			t.Errorf("%s: the first check recalls", c.name)
 		}
 		p.starts += c.starts
-		if recall := p.check(c.pending, time.Hour+c.cpu, start.Add(c.wall)); recall != c.recall || p.window != c.window {
+		if recall := p.check(c.pending, 0, time.Hour+c.cpu, start.Add(c.wall)); recall != c.recall || p.window != c.window {
 			t.Errorf("%s: recall %v and window %d, want %v and %d", c.name, recall, p.window, c.recall, c.window)
+		}
+	}
+}
+
+func TestPaceAllowsForReadingALargeCall(t *testing.T) {
+	const size, ms = 10_000_000, time.Millisecond
+	for _, c := range []struct {
+		cpu, wall time.Duration
+		recall    bool
+	}{{400 * ms, 4 * time.Second, false}, {600 * ms, time.Second, true}, {0, 6 * time.Second, true}} {
+		p, start := pace{window: maxWindow}, time.Unix(1, 0)
+		p.check(1, size, 0, start)
+		if recall := p.check(1, size, c.cpu, start.Add(c.wall)); recall != c.recall {
+			t.Errorf("after %v with %v of CPU time: recall is %v", c.wall, c.cpu, recall)
 		}
 	}
 }

@@ -10,6 +10,9 @@ const (
 	// maxPause is how long a process may start no call without using a CPU, as when a call blocks its
 	// event loop.
 	maxPause = 100 * time.Millisecond
+	// A process must read a call before it can start it. These generous allowances for each byte extend
+	// paceInterval and maxPause, or a large call would be recalled each time.
+	cpuPerByte, pausePerByte = 50 * time.Nanosecond, 500 * time.Nanosecond
 
 	minWindow, maxWindow = 2, 256
 	// slowWindow is the window below which a process computes for over a millisecond in each call.
@@ -28,8 +31,9 @@ type pace struct {
 	lastStart time.Time     // the check that has noticed it
 }
 
-// check updates the window, and reports whether the pending calls would wait too long.
-func (p *pace) check(pending int, cpu time.Duration, now time.Time) (recall bool) {
+// check updates the window, and reports whether the pending calls would wait too long. size is that of
+// the largest of them.
+func (p *pace) check(pending, size int, cpu time.Duration, now time.Time) (recall bool) {
 	if !p.measuring || pending == 0 {
 		*p = pace{window: p.window, measuring: pending > 0, cpu: cpu, lastStart: now}
 		return false
@@ -38,8 +42,8 @@ func (p *pace) check(pending int, cpu time.Duration, now time.Time) (recall bool
 		p.seen, p.lastStart = p.starts, now
 	}
 	used := cpu - p.cpu
-	if used < paceInterval {
-		return now.Sub(p.lastStart) >= maxPause
+	if used < paceInterval+time.Duration(size)*cpuPerByte {
+		return now.Sub(p.lastStart) >= maxPause+time.Duration(size)*pausePerByte
 	}
 	p.window = min(max(int(time.Duration(p.starts)*paceInterval/used), minWindow), maxWindow)
 	recall = p.starts == 0 || pending > 2*p.window

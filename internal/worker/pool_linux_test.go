@@ -286,6 +286,15 @@ func TestPooledCallsShareAProcess(t *testing.T) {
 	})
 }
 
+func TestLargeCallStartsBesideAWaitingOne(t *testing.T) {
+	inEachRuntime(t, func(t *testing.T, p *testPool) {
+		waiting, large := p.action("waiting", "wait").start(), p.action("large", "wait")
+		large.work = work("large", "act", fmt.Sprintf(`{"Path":%q,%s"Mode":"wait"}`, large.path, strings.Repeat(" ", 40<<20)))
+		large.start().succeeds()
+		waiting.succeeds()
+	})
+}
+
 func TestOverdueCallLetsTheOthersComplete(t *testing.T) {
 	inEachRuntime(t, func(t *testing.T, p *testPool) {
 		stubborn, other := p.action("stubborn", "stubborn").start(), p.action("other", "wait").start()

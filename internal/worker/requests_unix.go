@@ -78,7 +78,9 @@ func (r *requests) calls(seq uint64, works []Work) (n int, err error) {
 	defer r.mu.Unlock()
 	b := r.scratch[:0]
 	for n < len(works) && err == nil {
+		start := len(b)
 		if b, err = appendCall(b, seq+uint64(n), &works[n]); err == nil {
+			works[n].size = len(b) - start
 			n++
 		}
 	}
