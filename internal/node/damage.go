@@ -61,6 +61,10 @@ func (n *Node) lostSecret(readErr error) error {
 	return nil
 }
 
+func (n *Node) damagedServers(nodes []*messages.Object) []*messages.DamagedServer {
+	return n.health.Damaged(nodes, n.knocker.Parked())
+}
+
 // hadAnySecret reports whether this server has used a network secret with other servers.
 func (n *Node) hadAnySecret() bool {
 	_, err := os.Stat(n.dataFile("authority.pem"))

@@ -21,7 +21,9 @@ import (
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/repair"
+	"github.com/elasticcode/flow/internal/node/replica"
 	"github.com/elasticcode/flow/internal/node/shutdown"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -247,6 +249,11 @@ func TestAServerWithoutItsCredentialsParksUntilItIsRepaired(t *testing.T) {
 				t.Errorf("%s responds with %d: %s", path, status, body)
 			}
 		}
+		w.until("the other servers to know that it is parked", func() bool {
+			servers, _ := replica.Read(a.node.Load().model, model.Servers)
+			damaged := a.node.Load().damagedServers(servers)
+			return len(damaged) == 1 && damaged[0].Parked && strings.Contains(damaged[0].Reason, "identity") == (file == "identity")
+		})
 		if join != "" {
 			join = a.node.Load().access().Invites.Invite(time.Now().Add(time.Hour))
 		}

@@ -40,8 +40,9 @@ type Knocker struct {
 	Replaced func(address string)
 	Log      *slog.Logger
 
-	mu    sync.Mutex
-	found []*messages.ForeignServer // replaced as a whole
+	mu     sync.Mutex
+	found  []*messages.ForeignServer // replaced as a whole
+	parked []string                  // likewise
 }
 
 // Run knocks until ctx ends.
@@ -66,7 +67,7 @@ func (k *Knocker) Knock(ctx context.Context, all bool) {
 	if network == "" {
 		return
 	}
-	found := make([]*messages.ForeignServer, len(targets))
+	found, parked := make([]*messages.ForeignServer, len(targets)), make([]string, len(targets))
 	var knocking sync.WaitGroup
 	for i, t := range targets {
 		known := slices.IndexFunc(before, func(f *messages.ForeignServer) bool { return f.Address == t.Address })
@@ -77,7 +78,7 @@ func (k *Knocker) Knock(ctx context.Context, all bool) {
 			continue
 		}
 		knocking.Go(func() {
-			if found[i] = k.knockAt(ctx, network, t); found[i] != nil && known < 0 {
+			if found[i], parked[i] = k.knockAt(ctx, network, t); found[i] != nil && known < 0 {
 				k.Log.Warn("a server of another network responds at an address of this network", "event", "second_network", "address", t.Address, "name", t.Name)
 			}
 		})
@@ -86,21 +87,33 @@ func (k *Knocker) Knock(ctx context.Context, all bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.found = slices.DeleteFunc(found, func(f *messages.ForeignServer) bool { return f == nil })
+	k.parked = slices.DeleteFunc(parked, func(name string) bool { return name == "" })
 }
 
-func (k *Knocker) knockAt(ctx context.Context, network string, t Target) *messages.ForeignServer {
+// knockAt returns the server of another network that responds, or the name of a parked member.
+func (k *Knocker) knockAt(ctx context.Context, network string, t Target) (foreign *messages.ForeignServer, parked string) {
 	nonce := rand.Text()
 	r := send(ctx, k.Dial, t.Address, request{network: network, member: t.Name, nonce: nonce})
 	switch {
+	case !r.foreign && r.parked:
+		return nil, t.Name
 	case !r.foreign:
-		return nil
+		return nil, ""
 	case !t.Member:
 		// A proof does not count here. A trial recovery of a copy may run at an outdated --join address.
-		return &messages.ForeignServer{FoundBy: "join", Address: t.Address, Parked: r.parked}
+		return &messages.ForeignServer{FoundBy: "join", Address: t.Address, Parked: r.parked}, ""
 	case r.proof != "" && hmac.Equal([]byte(r.proof), []byte(k.Proof(network, nonce))):
 		k.Replaced(t.Address)
 	}
-	return &messages.ForeignServer{FoundBy: "member", Address: t.Address, Node: t.Name, Parked: r.parked}
+	return &messages.ForeignServer{FoundBy: "member", Address: t.Address, Node: t.Name, Parked: r.parked}, ""
+}
+
+// Parked returns the names of the members that were parked at the last knocks. The caller must not
+// change them.
+func (k *Knocker) Parked() []string {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.parked
 }
 
 // Foreign returns the servers of other networks that responded to the last knocks. The caller must not

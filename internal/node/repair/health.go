@@ -3,6 +3,7 @@ package repair
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"sync"
 	"time"
 
@@ -52,7 +53,8 @@ type HealthService struct {
 
 type receivedReport struct {
 	report
-	at time.Time
+	at     time.Time
+	member string // the ID that had the name then, which a server without its identity does not know
 }
 
 // Serve handles KindHealth.
@@ -66,7 +68,7 @@ func (s *HealthService) Serve(ctx context.Context, from messages.NodeID, body []
 		h.Level = model.FeatureLevel(v)
 		for _, o := range model.Servers(v) {
 			if h.Names[messages.NodeID(o.Id)] = o.Name; o.Name == r.Name && r.Reason != "" {
-				s.store(r)
+				s.store(r, o.Id)
 			}
 		}
 		return nil
@@ -79,24 +81,29 @@ func (s *HealthService) Serve(ctx context.Context, from messages.NodeID, body []
 	return json.Marshal(h)
 }
 
-func (s *HealthService) store(r report) {
+func (s *HealthService) store(r report, member string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.reports == nil {
 		s.reports = map[string]receivedReport{}
 	}
-	s.reports[r.Name] = receivedReport{r, time.Now()}
+	s.reports[r.Name] = receivedReport{r, time.Now(), member}
 }
 
 // Damaged returns the recent reports of the given nodes, except those that have come up again since.
-func (s *HealthService) Damaged(nodes []*messages.Object) (damaged []*messages.DamagedServer) {
+// parked names the servers that are known to be parked. Without the secret, those cannot report.
+func (s *HealthService) Damaged(nodes []*messages.Object, parked []string) (damaged []*messages.DamagedServer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, o := range nodes {
 		r, ok := s.reports[o.Name]
-		replaced := o.Status == model.Up && (o.Id != string(r.Node) || o.GetNode().GetBoot() > r.Boot)
-		if ok && !replaced && time.Since(r.at) < reportLifetime {
+		replaced := o.Id != r.member || o.Status == model.Up && (o.Id != string(r.Node) || o.GetNode().GetBoot() > r.Boot)
+		switch {
+		case ok && !replaced && time.Since(r.at) < reportLifetime:
 			damaged = append(damaged, &messages.DamagedServer{Name: r.Name, Reason: r.Reason, Parked: r.Parked, Obstacle: r.Obstacle, Advice: r.Advice})
+		case slices.Contains(parked, o.Name):
+			damaged = append(damaged, &messages.DamagedServer{Name: o.Name, Reason: "the cause is in its log", Parked: true,
+				Obstacle: "it has sent no report, so it may lack the network secret", Advice: "run the command in its log on its machine"})
 		}
 	}
 	return damaged
