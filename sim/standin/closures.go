@@ -62,7 +62,7 @@ func (r *Runner) closure(s *messages.Start) Attempt {
 		return Attempt{End: stall("the parent's round is over")}
 	}
 	in := r.cached[s.JournalCall()]
-	if in == nil || in.start.Turn.Round != t.Round || in.closures[t.Step.Request] == nil || in.turns+1 == t.Turn.Number && in.tag != t.Tag {
+	if in == nil || in.start.Turn.Round != t.Round || in.closures[t.Step.Request] == nil || in.turns < t.Turn.Number && in.tag != t.Tag {
 		if in = r.cached[id]; in == nil {
 			if len(t.History) == 0 || t.History[0].Number != 1 {
 				return Attempt{Miss: 1}
