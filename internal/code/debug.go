@@ -15,7 +15,7 @@ import (
 // in the folder of dev's private repository, and belongs to no commit.
 const DebugFile = "debug.json"
 
-// WithoutDebugging returns a Source whose code joins no debug session.
+// WithoutDebugging returns a Source whose code joins no debug session, and uses no working directory.
 func (s *Source) WithoutDebugging() *Source {
 	other := *s
 	other.noDebugging = true

@@ -180,7 +180,7 @@ func (s *Source) prepare(ctx context.Context, p *messages.Processor, progress fu
 		return messages.Environment{}, err
 	}
 	e := messages.Environment{Language: c.Module.Language, Dir: c.Dir, Commit: c.Commit, Module: c.Module.Name, Notes: c.Notes}
-	e.Debug = s.debugSession(p, c.Commit)
+	e.Debug, c.WorkingDir = s.debugSession(p, c.Commit), s.workingDirectory(p)
 	e.EarlyVariables = p.GetCommitLevel() >= messages.LevelEarlyVariables
 	e.EarlySecrets = p.GetCommitLevel() >= messages.LevelEarlySecrets
 	if table := c.Module.Table; table != nil {

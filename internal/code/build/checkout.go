@@ -21,6 +21,8 @@ type Checkout struct {
 	Mirror string // its directory; empty: there is no git program to read it with
 	Notes  []string
 	Level  uint32 // Processor.CommitLevel
+
+	WorkingDir string // the directory that flowcli dev has saved as this commit, if the code may use it
 }
 
 // Nearest returns the path and text of the nearest file with a name, in or above the module's folder.

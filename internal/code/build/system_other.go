@@ -12,4 +12,7 @@ func SetProcessGroup(*exec.Cmd) {}
 
 func InheritLock(*exec.Cmd, *os.File) {}
 
+// IsOwn reports false, because files have no user IDs on this system.
+func IsOwn(string) bool { return false }
+
 func RunGroup(cmd *exec.Cmd) error { return cmd.Run() }

@@ -14,6 +14,12 @@ import (
 // while, and has the lock until it has ended.
 func InheritLock(cmd *exec.Cmd, lock *os.File) { cmd.ExtraFiles = []*os.File{lock} }
 
+// IsOwn reports whether a file belongs to the user of this process.
+func IsOwn(file string) bool {
+	var status syscall.Stat_t
+	return syscall.Stat(file, &status) == nil && int(status.Uid) == os.Geteuid()
+}
+
 // RunGroup runs a command that has a group of its own, and takes leave of what it
 // had started and left: a node inherits such processes (worker.BecomeSubreaper),
 // and those that have ended would stay in its list for good.

@@ -23,6 +23,7 @@ import (
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
+	"github.com/elasticcode/flow/internal/code"
 	"github.com/elasticcode/flow/internal/code/project"
 	"github.com/elasticcode/flow/messages"
 )
@@ -191,7 +192,7 @@ func (d *development) prepare(ctx context.Context, explicit, reset bool) error {
 }
 
 func (d *development) openStore(ctx context.Context) error {
-	if err := os.MkdirAll(d.store, 0o700); err != nil {
+	if err := errors.Join(os.MkdirAll(d.store, 0o700), os.WriteFile(filepath.Join(d.store, code.WorkingDirectoryFile), []byte(d.dir), 0o600)); err != nil {
 		return messages.Errorf(messages.Invalid, op, d.dir, "%v", err)
 	}
 	if _, err := d.git(ctx, "init", "--quiet", "--initial-branch=main"); err != nil {
