@@ -36,6 +36,14 @@ async def fulfil(order):
     await Socket(pack).submit(order)
     await asyncio.sleep(0.01)
     return await event("approved", timeout="3d")
+
+@durable
+async def stubborn(reraise):
+    try:
+        await event("go")
+    except asyncio.CancelledError:
+        if reraise:
+            raise
 `;
 
 const { network, visitor } = setUp(async (network) => {
@@ -156,6 +164,17 @@ test("a workflow's banner has the approval of a durable function that is one of 
   await page.getByRole("button", { name: "Approve", exact: true }).click();
   await page.getByRole("row", { name: /^workflow outer finished/ }).waitFor();
   await visitor.done(page);
+});
+
+test("a banner says that a call has finished after a cancellation", async () => {
+  for (const reraise of [false, true]) {
+    const { id } = await network.call("Tasks/Submit", { socket: "orders.stubborn", data: `[${reraise}]` });
+    const page = await visitor.visit(`${network.url}/ui/calls/${id}`);
+    await status(page).getByText("Waiting for approval").waitFor();
+    await network.call("Tasks/CancelCall", { id });
+    await (reraise ? status(page).waitFor({ state: "detached" }) : status(page).getByText("Finished after a cancellation").waitFor());
+    await visitor.done(page);
+  }
 });
 
 test("a running call shows its progress message and data", async () => {

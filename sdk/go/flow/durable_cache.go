@@ -112,6 +112,9 @@ func (e *cacheEntry) resume(a *attempt, f *function) (func(*attempt) ([]byte, er
 			break
 		}
 		response, continues := d.respond()
+		if d.cancelled && response.Outcome == wire.OK {
+			a.logWarning("flow: the call finished after a cancellation; to end it as cancelled, return ErrCancelled")
+		}
 		if !continues || a.runner.hello.Checked {
 			e.evict()
 		}

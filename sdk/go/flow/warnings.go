@@ -68,10 +68,14 @@ func (a *attempt) warn(what, problem string) {
 		return
 	}
 	message := "flow: in " + what + ", " + problem
-	a.show(nil, logHandler{}.format(slog.NewRecord(time.Now(), slog.LevelWarn, message, 0), a.runner.hello.LogMarks))
+	a.logWarning(message)
 	if a.runner.onStall != nil { // flowtest does not show the logs of calls
 		slog.Warn(message)
 	}
+}
+
+func (a *attempt) logWarning(message string) {
+	a.show(nil, logHandler{}.format(slog.NewRecord(time.Now(), slog.LevelWarn, message, 0), a.runner.hello.LogMarks))
 }
 
 func (b noBlobs) warn(what, problem string) { b.running.warn(what, problem) }

@@ -25,13 +25,16 @@ function requestsOf(call: CallInfo, top: Row): Request[] {
   return [call, ...steps].flatMap((one) => approvalsOf(one).map((awaited) => ({ call: one, awaited }))).sort((a, b) => Number(a.awaited.since) - Number(b.awaited.since));
 }
 
-/** CallStatus is the banner that says what an unfinished call waits for. `top` is the row of the call's run. */
+const finishedAfterCancellation = (call: CallInfo): boolean => call.state === "finished" && isDurable(call) && !!call.events?.some(({ name }) => name === "cancelling");
+
+/** CallStatus is the banner that says what an unfinished call waits for, or that a cancellation did not end it. `top` is the row of the call's run. */
 export function CallStatus({ call, workflow, top }: { call: CallInfo; workflow: CallInfo | undefined; top: Row }) {
   // The dialog stays on its event when the banner moves on, for example after another user has answered.
   const [reviewed, review] = useState<Request>();
   return (
     <>
       {!ended(call.state) && <Status call={workflow ?? call} top={top} review={review} />}
+      {finishedAfterCancellation(call) && <Banner tone="warn" title="Finished after a cancellation">The call was asked to cancel, but its function returned a result.</Banner>}
       {reviewed && <ApprovalDialog {...reviewed} close={() => review(undefined)} />}
     </>
   );

@@ -93,6 +93,8 @@ func journalSummary(c *cli.CLI, j *messages.Journal) error {
 	state, result := view.ShownState(call), c.Preview(call.GetResult())
 	if j.Cancelling && !view.HasEnded(call) {
 		state += ", cancelling"
+	} else if j.Cancelling && call.State == "finished" {
+		state += " after a cancellation"
 	}
 	if call.ResultSize > 0 {
 		result = fmt.Sprintf("%d bytes; flowcli task result prints it", call.ResultSize)

@@ -346,6 +346,8 @@ class Execution(Operations):
             if self.program.check is not None:
                 self.program.check(self._value)
             result = self.program.encode(self._value, "result")
+            if self._cancelled:
+                warn("the call finished after a cancellation; to end it as cancelled, raise the CancelledError again", repeat=True)
             return Ending("finished", _object(members + of_actor), result)
         if not isinstance(self._value, Continuation):
             raise Rejected("continue_as_new() was called, but its result was not returned; write `return continue_as_new(…)`")
