@@ -98,10 +98,6 @@ func installedNodeJS(ctx context.Context, dir string, p *messages.Processor) (*I
 	if err != nil {
 		return nil, err
 	}
-	if len(code.Functions) == 0 {
-		return nil, messages.Errorf(messages.Invalid, findAppOp, p.Module, "no exported function has a comment with the tag @task").
-			WithHint(`compiled files must keep their comments, so set "removeComments": false in tsconfig.json`)
-	}
 	hash, err := files.hash()
 	return &InstalledApp{code.Environment, hash}, err
 }

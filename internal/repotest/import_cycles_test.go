@@ -73,7 +73,7 @@ func scriptImports(t *testing.T, root string) map[string][]string {
 // resolveScript finds an imported file. TypeScript files are imported with .js or with no extension.
 func resolveScript(files fs.FS, name string) (string, bool) {
 	stem := strings.TrimSuffix(name, ".js")
-	for _, file := range []string{name, stem + ".ts", stem + ".tsx", stem + ".js"} {
+	for _, file := range []string{name, stem + ".ts", stem + ".tsx", stem + ".js", stem + ".d.ts"} {
 		if info, err := fs.Stat(files, file); err == nil && !info.IsDir() {
 			return file, true
 		}

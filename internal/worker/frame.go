@@ -112,7 +112,7 @@ type hello struct {
 	AppOptions []string `json:"app_options,omitempty"`
 	AppPrefix  string   `json:"app_prefix,omitempty"`
 	Manifest   string   `json:"manifest,omitempty"` // for a Node.js worker to report
-	Describe   bool     `json:"describe,omitempty"` // a Python worker reports a manifest for its single module
+	Describe   bool     `json:"describe,omitempty"` // the worker reports a manifest for its single module
 
 	Variables map[string]string    `json:"variables,omitempty"` // are put into the environment before the module is loaded
 	Overrides []override           `json:"overrides,omitempty"`

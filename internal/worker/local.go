@@ -33,7 +33,7 @@ type LocalConfig struct {
 	Variables []string  // are added to this process's environment; FLOW_API is required
 	Consent   bool      // hooks run, and the code may do I/O
 	Debug     bool      // an exception starts a debugger
-	Manifest  bool      // the worker builds the manifest of Python or Go code
+	Manifest  bool      // the worker builds the manifest of its code
 	Stdin     *os.File  // may be nil
 	Output    io.Writer // receives what the code prints
 }
@@ -75,7 +75,7 @@ type Local struct {
 	lifetime context.Context // of the running call's new blobs
 }
 
-// LoadLocal imports code, and returns the manifest of Python or Go code if that is requested. Unlike
+// LoadLocal imports code, and returns its manifest if that is requested. Unlike
 // StartLocal, it also works on Windows.
 func LoadLocal(ctx context.Context, config LocalConfig) (manifest string, err error) {
 	l, err := newLocal(ctx, config, true)
@@ -125,14 +125,16 @@ func newLocal(ctx context.Context, config LocalConfig, loadOnly bool) (*Local, e
 	}
 	env, files := config.Code, &Launcher{config: Config{Dir: dir}}
 	l := &Local{dir: dir, options: localOptions{Consent: config.Consent, Debug: config.Debug, LoadOnly: loadOnly, Stopped: filepath.Join(dir, "stopped")}}
-	if config.Manifest && (env.Language == messages.Python || env.Language == messages.Go) {
+	if config.Manifest && env.Language != messages.Shell {
 		l.options.Manifest = filepath.Join(dir, "manifest.json")
 	}
 	if !config.Consent { // Celery then sends no worker signals
 		env.AppOptions = append(slices.Clone(env.AppOptions), "dry_run=true")
 	}
 	h := hello{MaxLog: messages.MaxLog, MaxResult: messages.MaxValue, MaxTraceback: messages.MaxTraceback, Blobs: l.Inputs(), Local: &l.options}.withCode(env)
-	h.Manifest, h.Describe = "", false
+	if env.Language != messages.NodeJS { // a Node.js worker adds its declarations to the parser's manifest
+		h.Manifest, h.Describe = "", false
+	}
 	text, err := json.Marshal(h)
 	first, home := filepath.Join(dir, "hello.json"), filepath.Join(dir, "home")
 	if err := errors.Join(err, files.writeRunner(), os.WriteFile(first, text, 0o600), os.Mkdir(home, 0o700), os.Mkdir(l.Inputs(), 0o700)); err != nil {

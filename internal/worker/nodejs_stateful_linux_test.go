@@ -134,6 +134,7 @@ type nodeJournal struct {
 	cold    bool // the worker must replay for every turn, one recorded turn at a time
 	history []*messages.Turn
 	inputs  uint32
+	version uint32 // of the replay rules
 }
 
 func newNodeJournal(s *subject, function string, cold bool, arguments ...string) *nodeJournal {
@@ -155,7 +156,7 @@ func (j *nodeJournal) turn(inputs ...*messages.TurnInput) *Done {
 		turn.Inputs = append(turn.Inputs, &messages.TurnInput{Number: j.inputs, Time: turn.Time - 1, Kind: in.Kind, Request: in.Request, State: in.State, Value: in.Value, Error: in.Error, Event: in.Event})
 	}
 	seed, _ := hex.DecodeString("6146ced53822c2f4b29eddae60727fc0")
-	j.work.Turn = &messages.TurnStart{Turn: turn, Seed: seed, Tag: j.work.Attempt}
+	j.work.Turn = &messages.TurnStart{Turn: turn, Seed: seed, Tag: j.work.Attempt, Version: j.version}
 	if j.cold {
 		j.work.Turn.Tag = 0
 	}

@@ -41,10 +41,13 @@ LANGUAGES = {
 class Project:
     """A deployed copy of a language's folder."""
 
-    def __init__(self, node: testing.Node, language: str, replays: bool, concurrent: bool, options: tuple[str, ...]) -> None:
+    def __init__(self, node: testing.Node, language: str, replays: bool, concurrent: bool, options: tuple[str, ...], declared: bool = False) -> None:
         self.node, self.language, self.options = node, language, (*LANGUAGES[language].options, *options)
         self.folder = node.directory / language
         shutil.copytree(HERE / language, self.folder)
+        if declared:
+            (self.folder / "nodejs.js").rename(self.folder / "functions.js")
+            (self.folder / "declarations.js").rename(self.folder / "nodejs.js")
         if concurrent:
             name, place, setting = LANGUAGES[language].setting
             (self.folder / name).write_text((self.folder / name).read_text("utf-8").replace(place, place + setting), "utf-8")
@@ -164,6 +167,12 @@ class Run:
     def do_items(self, action: Action) -> None:
         self.call_of(action).get(WAIT)
         expect(list(self.call_of(action).items()), action["items"])
+
+    def do_warned(self, action: Action) -> None:
+        call = self.call_of(action)
+        call.exception(WAIT)
+        expect(self.project.node.flowcli("logs", call.id).count("finished after a cancellation"), int(action["warned"]))
+        expect("finished after a cancellation" in self.project.node.flowcli("-o", "table", "workflow", "show", call.id), action["warned"])
 
     def do_stalled(self, action: Action) -> None:
         call = self.call_of(action)

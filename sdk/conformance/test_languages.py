@@ -25,6 +25,7 @@ class Cached(unittest.TestCase):
     languages = list(LANGUAGES)
     replays = False
     concurrent = False
+    declared = False
     options: tuple[str, ...] = ()
 
     def setUp(self) -> None:
@@ -42,7 +43,7 @@ class Cached(unittest.TestCase):
             if case.get("concurrent") and not self.concurrent:
                 continue
             for needed in sorted({language, other} - projects.keys()):
-                projects[needed] = Project(self.node, needed, self.replays, self.concurrent, self.options)
+                projects[needed] = Project(self.node, needed, self.replays, self.concurrent, self.options, self.declared)
             has_gap = {language, other} & case.get("gaps", {}).keys()
             with self.subTest(title), self.assertRaises(AssertionError, msg="a declared gap passes") if has_gap else contextlib.nullcontext():
                 Run(projects[language], other).run(case["do"])
@@ -60,6 +61,16 @@ class Shared(Cached):
 
 class Concurrent(Cached):
     concurrent = True
+
+
+class Declared(Replayed):
+    languages = ["nodejs"]
+    declared = True
+
+
+class DeclaredConcurrent(Concurrent):
+    languages = ["nodejs"]
+    declared = True
 
 
 if __name__ == "__main__":

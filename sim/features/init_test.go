@@ -27,12 +27,14 @@ def meet(path: str) -> int:
 	typeScriptMeeting = `
 import { appendFileSync, statSync } from "node:fs";
 
-/** @task */
-export async function meet(path: string): Promise<number> {
-  appendFileSync(path, ".");
-  while (statSync(path).size < 100) await new Promise((resolve) => setTimeout(resolve, 100));
-  return statSync(path).size;
-}
+export const meet = task({
+  name: "shop.meet",
+  async run(path: string) {
+    appendFileSync(path, ".");
+    while (statSync(path).size < 100) await new Promise((resolve) => setTimeout(resolve, 100));
+    return statSync(path).size;
+  },
+});
 `
 	goMeeting = `
 package main
@@ -111,7 +113,8 @@ func TestInitInTypeScript(t *testing.T) {
 	s.check("flowcli init shop --language typescript && cd shop && npm install && npm test", "... pass 1")
 	s.check("cat >>src/shop.ts <<'END'"+typeScriptMeeting+"END", "")
 	s.follow("flowcli dev", "")
-	s.check("flowcli run shop.add 2 3", "5")
+	s.check(`find ~/.local/share -path '*/checkout/node_modules' -prune -printf '%y %l\n'`, "l .../shop/node_modules") // nothing was installed
+	s.check("flowcli run shop.add a=2 b=3", "5")
 	s.followHomePage("TypeScript", "src/shop.ts")
 	s.checkMeeting()
 }

@@ -86,7 +86,7 @@ func (s *pageShell) followPage(page string) {
 
 var (
 	fencedBlock = regexp.MustCompile("(?ms)^( *)```(\\w*)\n(.*?)^ *```$")
-	fileComment = regexp.MustCompile(`^\n(?:#|//) (\w+\.\w+)\n`)
+	fileComment = regexp.MustCompile(`^\n(?:#|//) ((?:src/)?\w+\.\w+)\n`)
 )
 
 // pageShell is a bash process with its own home directory and runtime directory, so that its nodes

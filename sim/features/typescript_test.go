@@ -91,6 +91,11 @@ func TestTypeScriptGuideWorksAsShown(t *testing.T) {
 	newNPMShell(t).followPage("docs/guides/typescript.md")
 }
 
+func TestTypeScriptClientGuideWorksAsShown(t *testing.T) {
+	t.Parallel()
+	newNPMShell(t).followPage("docs/guides/typescript-client.md")
+}
+
 // testdata/typescript/client.ts uses every part of the client, with functions, actors and durable
 // functions in TypeScript.
 func TestTypeScriptClientAndFunctions(t *testing.T) {

@@ -51,6 +51,7 @@ func settingFiles(files []protoreflect.FileDescriptor) (map[string][]byte, error
 		"sdk/go/flow/options_generated.go":          goOptions,
 		"messages/setting/table_generated.go":       goCode,
 		"sdk/python/elasticcode/_settings_table.py": t.pythonTable(),
+		"sdk/typescript/elasticcode/settings.d.ts":  t.typeScriptTypes(),
 		"ui/src/edit/settings.ts":                   t.consoleTable(),
 		"docs/reference/settings.md":                t.page(),
 	}, errors.Join(err, optionsErr)

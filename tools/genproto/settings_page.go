@@ -20,7 +20,7 @@ A setting has the same name wherever you write it:
 | Where | Example |
 |---|---|
 | Python decorator | ´@task(rate_limit="10/s")´ |
-| Node.js tag | ´/** @task rate_limit=10/s */´ or ´/** @task rateLimit=10/s */´ |
+| TypeScript declaration, in camel case | ´task({ name, rateLimit: "10/s", run })´ |
 | Flag | ´flowcli update socket NAME --rate-limit 10/s´ |
 | [Compose file](../guides/compose.md) | ´rate_limit: 10/s´ |
 

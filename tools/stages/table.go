@@ -63,7 +63,7 @@ var stages = []stage{
 	{name: "conformance", suite: check, about: "the guarantees of every way to send a call", after: []string{"binaries", "basic-env"},
 		script: `python3 sdk/python/tests/conformance/test_conformance.py -v`},
 	{name: "languages", suite: check, about: "the same functions in every language", after: []string{"binaries", "python-env"},
-		each: `echo Cached Replayed Shared Concurrent`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
+		each: `echo Cached Replayed Shared Concurrent DeclaredConcurrent; [ "$SHORT" ] || echo Declared`, script: fullPython + ` sdk/conformance/test_languages.py -v "$1"`},
 	{name: "python-slow", suite: check, about: "the Python package's longer tests against a node", after: []string{"binaries", "basic-env"},
 		each: matching(pythonModules, slowPython), script: `[ "$SHORT" ] || export FLOW_VALUES=8000; ` + unittest("python3")},
 	{name: "develop", suite: check, about: "editing and debugging under flowcli dev", after: []string{"binaries", "python-env", "npm"}, programs: []string{"node"},
@@ -103,7 +103,8 @@ var stages = []stage{
 			(set $name; ` + inExample + `SHOP_DSN=dbname=unused mypy --cache-dir "$LINT_CACHE/$1" .)
 		done`},
 	{name: "lint-ui", suite: check, about: "the types of the web UI, the Node.js runtime and the npm package", after: []string{"npm"},
-		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs; npx tsc -p ../sdk/typescript/tests/types`},
+		script: `cd ui; npm run --silent check; npx tsc -p ../internal/worker/nodejs; cd ../sdk/typescript
+			node node_modules/typescript/bin/tsc -p tests/types; node node_modules/typescript-5/bin/tsc -p tests/types --skipLibCheck`},
 
 	{name: "root-unit", suite: testRoot, about: "isolated workers, cgroups and firewalls", after: []string{"binaries"},
 		each: `echo ./internal/worker ./cmd/node ./sim/chaos/firewall`, script: needRoot + goTest + ` -v $SHORT -count=1 "$1"`},

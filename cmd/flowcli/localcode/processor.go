@@ -38,17 +38,24 @@ func Processor(ctx context.Context, c *cli.CLI, net *client.Client, name string)
 }
 
 // Manifest returns the manifest of local code, and checks its settings. reported is the manifest
-// of a Python worker.
+// of its worker.
 func Manifest(op string, code *code.LocalCode, reported string) (*messages.Manifest, error) {
 	manifest := new(messages.Manifest)
-	if text := cmp.Or(reported, code.Manifest); text != "" {
+	text := cmp.Or(reported, code.Manifest)
+	if text != "" {
 		if err := protojson.Unmarshal([]byte(text), manifest); err != nil {
 			return nil, messages.Errorf(messages.Invalid, op, code.Module, "a task has an invalid setting: %v", err)
 		}
-	} else {
+	}
+	if text == "" || code.Language == messages.NodeJS && code.App == "" { // that worker reports only declarations
 		for _, f := range code.Functions {
 			manifest.Functions = append(manifest.Functions, proto.CloneOf(f))
 			manifest.Sockets = append(manifest.Sockets, &messages.AppSocket{Name: code.Module + "." + f.Name, Socket: &messages.Socket{Function: f.Name}})
+		}
+	}
+	for _, f := range manifest.Functions {
+		if err := f.CheckWebhook(); err != nil {
+			return nil, messages.Errorf(messages.Invalid, op, code.Module, "webhook %s: %v", f.Name, err)
 		}
 	}
 	return manifest, setting.Resolve(manifest)

@@ -27,7 +27,7 @@ type Config struct {
 	Code     *code.LocalCode
 	Consent  bool // the user allows side effects
 	Debug    bool // an exception starts a debugger
-	Manifest bool // the worker builds the manifest of Python or Go code
+	Manifest bool // the worker builds the manifest of its code
 	Stdin    *os.File
 	Output   io.Writer         // receives what the code prints
 	Note     func(text string) // receives the calls that are not sent, and the items; may be nil
@@ -43,7 +43,7 @@ func (c Config) worker(g *gateway) worker.LocalConfig {
 	return worker.LocalConfig{Code: c.Code.Environment, Variables: g.variables(), Consent: c.Consent, Debug: c.Debug, Manifest: c.Manifest, Stdin: c.Stdin, Output: c.Output}
 }
 
-// Load only imports code. It returns the manifest of Python or Go code, as JSON.
+// Load only imports code. It returns the manifest that its worker has built, as JSON.
 func Load(ctx context.Context, config Config) (manifest string, err error) {
 	g, err := startGateway(config.note)
 	if err != nil {
@@ -78,7 +78,7 @@ func Start(ctx context.Context, net *client.Client, config Config) (*Session, er
 	return &Session{config, net, g, w}, nil
 }
 
-// Manifest returns the manifest of Python or Go code as JSON, if the Config has requested it.
+// Manifest returns the manifest that the worker has built as JSON, if the Config has requested it.
 func (s *Session) Manifest() string { return s.worker.Manifest }
 
 // Close ends the worker.
@@ -208,11 +208,8 @@ func (s *Session) probe(ctx context.Context, result any, name string, arguments 
 
 // Describe returns a function of the imported code, or nil if it does not exist.
 func (s *Session) Describe(ctx context.Context, name string) (*Function, error) {
-	if code := s.config.Code; code.Language == messages.NodeJS {
-		at := slices.IndexFunc(code.Functions, func(f *messages.Function) bool { return f.Name == name })
-		if at < 0 {
-			return nil, nil
-		}
+	code := s.config.Code
+	if at := slices.IndexFunc(code.Functions, func(f *messages.Function) bool { return f.Name == name }); at >= 0 && code.Language == messages.NodeJS {
 		return &Function{Function: code.Functions[at], Pure: code.Pure[name], destructures: true}, nil
 	}
 	var found *struct {
@@ -222,13 +219,13 @@ func (s *Session) Describe(ctx context.Context, name string) (*Function, error) 
 	if err := s.probe(ctx, &found, "describe", name); err != nil || found == nil {
 		return nil, err
 	}
-	f := &Function{Function: &messages.Function{}, Pure: found.Pure, destructures: s.config.Code.Language == messages.Go}
+	f := &Function{Function: &messages.Function{}, Pure: found.Pure, destructures: code.Language == messages.Go || code.Language == messages.NodeJS}
 	return f, protojson.Unmarshal(found.Function, f.Function)
 }
 
 // TypeMisfit returns why a call's arguments do not have the types that its function declares, or "".
 func (s *Session) TypeMisfit(ctx context.Context, r *messages.Recording, f *Function) (reason string, err error) {
-	if !s.hasTypes() {
+	if !s.hasTypes() && s.config.Code.Language != messages.NodeJS { // a declaration can have a schema
 		return "", nil
 	}
 	arguments, _ := (&worker.Work{Arguments: r.Call.Arguments}).JSON()

@@ -72,10 +72,12 @@ func InActor(class, method string) string {
 	return "@actor\nclass " + class + ":\n " + strings.ReplaceAll(method, "\n", "\n ") + "\nfrom elasticcode import actor, durable, readonly, task\n"
 }
 
-// FunctionNames returns the functions' names in the same order.
+// FunctionNames returns the functions' names in the same order, without placeholders.
 func FunctionNames(functions []*messages.Function) (names []string) {
 	for _, f := range functions {
-		names = append(names, f.Name)
+		if !f.IsPlaceholder() {
+			names = append(names, f.Name)
+		}
 	}
 	return names
 }

@@ -20,7 +20,8 @@ import (
 )
 
 // A Node.js app is a set of files. Its tasks are marked in comments, which a worker cannot see. So
-// the node reads them, and the worker reports that manifest once it has loaded the files.
+// the node reads them, and the worker reports that manifest once it has loaded the files. The worker
+// adds the declarations that the files export.
 
 // NotAppFile matches declarations and tests, which often share a folder with tasks.
 var NotAppFile = regexp.MustCompile(`\.(d|test|spec)\.\w+$|(^|/)node_modules/`)

@@ -44,7 +44,8 @@ func (l Language) overrideInApp(ctx context.Context, m module.Module, functions 
 func checkOverridden(functions []*messages.Function, overrides []*messages.Override) error {
 	for _, o := range overrides {
 		if !slices.Contains(module.FunctionNames(functions), o.GetFunction()) {
-			return messages.Errorf(messages.NotFound, "read code", "function "+o.GetFunction(), `"<code of %s>" replaces a function that the app does not have`, o.GetFunction())
+			return messages.Errorf(messages.NotFound, "read code", "function "+o.GetFunction(), `"<code of %s>" replaces a function that the app does not have`, o.GetFunction()).
+				WithHint("only a function with a tag can be overridden; to change a declaration, commit the new code")
 		}
 	}
 	return nil

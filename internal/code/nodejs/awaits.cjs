@@ -7,7 +7,9 @@
 const [DROPPED, READ, OTHER] = [0, 1, 2]; // the uses of a value
 const MAX_WARNINGS = 20;
 const WAITS = ['sleep', 'event'];
-const CALLS = ['call', 'step', 'shield']; // these also run without a waiter
+const CALLS = ['call', 'step', 'shield', 'settle']; // these also run without a waiter
+const DECLARING = ['.task()', '.durable()', '.webhook()'];
+const DECLARATION = '.declaration()'; // the path of the value that they return
 const MAP_READS = ['get', 'has', 'range'];
 const PROMISE_MEMBERS = ['then', 'catch', 'finally', 'cancel'];
 
@@ -63,9 +65,13 @@ class Tree {
 
   /** Returns the path of an expression in the package, such as ".sleep" or ".actor().add". @param {Node} node @returns {string | undefined} */
   path(node, depth = 0) {
-    if (!node || depth > 9) return undefined;
+    if (!node || depth > 12) return undefined;
     const below = (/** @type {Node} */ base, /** @type {string} */ suffix) => this.path(base, depth + 1)?.concat(suffix);
-    if (node.type === 'CallExpression') return node.callee.name === 'require' && node.arguments[0]?.value === 'elasticcode' ? '' : below(node.callee, '()');
+    if (node.type === 'CallExpression') {
+      const path = node.callee.name === 'require' && node.arguments[0]?.value === 'elasticcode' ? '' : below(node.callee, '()');
+      return DECLARING.includes(path ?? '') || (path === '.actor()' && node.arguments.length === 1 && node.arguments[0].type !== 'SpreadElement') ? DECLARATION : path;
+    }
+    if (node.type === 'SequenceExpression') return below(node.expressions.at(-1), ''); // compilers write (0, elasticcode.task)(…)
     if (memberName(node)) return below(node.object, `.${memberName(node)}`);
     if (node.type !== 'Identifier') return undefined;
     const [by, other] = this.declarations(node);
@@ -146,6 +152,12 @@ function append(lists, key, value) {
 /** An event with the option reply handles its answer even if nothing awaits it. @param {Node} options */
 const mayReply = (options) => options && !options.properties?.every((/** @type {Node} */ p) => ['timeout', 'question'].includes(p.key?.name));
 
+/** Reports whether a module declares a task, a webhook, a durable function or an actor. @param {Node} program */
+exports.hasDeclaration = (program) => {
+  const tree = new Tree(program);
+  return [...tree.parents.keys()].some((node) => node.type === 'CallExpression' && tree.path(node) === DECLARATION);
+};
+
 /** Returns a warning for each forgotten await. @param {Node} program @returns {string[]} */
 exports.forgottenAwaits = (program) => {
   const tree = new Tree(program);
@@ -154,7 +166,7 @@ exports.forgottenAwaits = (program) => {
     const { callee } = node;
     const path = tree.path(callee)?.slice(1) ?? '';
     const isMapRead = MAP_READS.includes(memberName(callee) ?? '') && tree.isMap(callee.object);
-    if (!isMapRead && !WAITS.includes(path) && !CALLS.includes(path) && !/^actor\(\)\.\w+$|^connect\(\)\..*\brun$/.test(path)) return [];
+    if (!isMapRead && !WAITS.includes(path) && !CALLS.includes(path) && !/^actor\(\)\.\w+$|^(connect|declaration)\(\)\..*\brun$/.test(path)) return [];
     const waits = isMapRead || (WAITS.includes(path) && !mayReply(node.arguments[1]));
     const use = tree.use(node, waits);
     if (use === OTHER || (use === DROPPED && !waits)) return [];

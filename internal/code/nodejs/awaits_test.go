@@ -11,8 +11,9 @@ import (
 
 func TestNodeJSReportsOnlyForgottenAwaits(t *testing.T) {
 	t.Parallel()
-	const header = `import { actor, call, event, sleep as pause, step, StoredMap, workflow } from "elasticcode"; import * as flow from "elasticcode"; ` +
-		`const { shield } = require("elasticcode"); class Base { stock = new StoredMap<string, number>(); cache = new Map(); }`
+	const header = `import { actor, task, call, event, sleep as pause, step, StoredMap, workflow } from "elasticcode"; import * as flow from "elasticcode"; ` +
+		`const { shield } = require("elasticcode"); class Base { stock = new StoredMap<string, number>(); cache = new Map(); } ` +
+		`const check = task({ name: "a.b", run() {} }); const Cart = actor({ name: "a.Cart" });`
 	rows := [][2]string{
 		{`if (event("ok")) return 1`, "event"},
 		{`const ok = event<boolean>("ok", { timeout: 5 }); return ok ? 1 : x.ok`, "event"},
@@ -28,7 +29,11 @@ func TestNodeJSReportsOnlyForgottenAwaits(t *testing.T) {
 		{`if (this.stock.has(x)) return`, "stock.has"},
 		{`this.stock.set(x, (this.stock.get(x) ?? 0) + 1)`, "stock.get"},
 		{`for (const entry of this.stock.range()) x(entry)`, "stock.range"},
+		{`if (check.run(x)) return`, "run"},
+		{`return Cart.get(x).total.options({}).run() > 5`, "run"},
+		{`const [first] = flow.settle(x)`, "settle"},
 
+		{`check.run(x); if (x.run().changes || await Cart.get(x).total.run()) return check.run(x)`},
 		{`if (await event("ok")) return pause(1)`},
 		{`const timer = pause(1); if (x) return; await timer`},
 		{`const timer = x ? pause(1) : null; if (timer) await (timer ?? x)`},

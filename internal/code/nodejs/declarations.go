@@ -22,11 +22,12 @@ type nodeReport struct {
 	ImportedCalls []importedCall `json:"imported_calls"`
 	Unserved      []string       // messages about the methods of actors that get no socket
 	Unawaited     []string       // a warning for each forgotten await
+	Unsettled     []string       // a warning for each Promise.allSettled in a durable function
 }
 
 // notes returns the warnings that apply in every edition.
 func (r nodeReport) notes(file string) (notes []string) {
-	for _, text := range slices.Concat(r.Unserved, r.Unawaited) {
+	for _, text := range slices.Concat(r.Unserved, r.Unawaited, r.Unsettled) {
 		notes = append(notes, file+", "+text)
 	}
 	return notes

@@ -342,11 +342,26 @@ function* walk(root) {
   }
 }
 
+/** A warning for each place where a durable function may hide its cancellation. @type {string[]} */
+const unsettled = [];
+
+/** Notes the uses of Promise.allSettled outside steps and shields. A computed member may be that method too. @param {string} name @param {Node[]} nodes */
+function noteUnsettled(name, nodes) {
+  const exempt = nodes.filter(({ type, callee }) => type === 'CallExpression' && ['step', 'shield'].includes(callee.name ?? callee.property?.name));
+  for (const { type, object, property, computed, start, end, loc } of nodes) {
+    if (type !== 'MemberExpression' || object.name !== 'Promise' || exempt.some((call) => call.start <= start && end <= call.end)) continue;
+    const member = computed ? property.value : property.name;
+    if (member === undefined || member === 'allSettled')
+      unsettled.push(`line ${loc.start.line}: warning: ${name} is durable and ${member ? 'uses' : 'may use'} Promise.allSettled, which hides a cancellation; use settle() from elasticcode`);
+  }
+}
+
 /** Throws unless a function can be replayed. @param {string} name @param {Node} f @param {Set<string>} tasks the local names of the module's public functions */
 function checkDurable(name, f, tasks) {
   if (f.generator) throw mistake(f, `${name} is durable, so it cannot be a generator`);
   if (!f.async) throw mistake(f, `${name} is durable, so it must be async`);
   const nodes = [...walk(f)];
+  noteUnsettled(name, nodes);
   const patterns = nodes.flatMap((node) => [node === f ? null : node.id, node.param, ...(isFunction(node) ? node.params : [])]).filter(Boolean);
   const local = new Set(patterns.flatMap((pattern) => [...walk(pattern)].map((node) => node.name)));
   // The nested functions may be steps, which a replay skips.
@@ -451,6 +466,23 @@ function withPurity(f) {
   return { ...f, settings: f.settings.filter(({ name }) => name !== 'pure'), ...(value === 'true' && { pure: true }) };
 }
 
+/** Stands for the declarations of a single module, which only a worker can list. */
+const PLACEHOLDER = { name: 'declarations.*', settings: [] };
+
+/** Reports whether a module may export values that it has created elsewhere, as an index file or a bundle does. @param {Node[]} body @param {[string, Node, Node][]} exports @param {Definitions} defined */
+function mayExportDeclarations(body, exports, defined) {
+  const isCall = (/** @type {Node} */ value) => (defined.get(value?.name)?.value ?? untyped(value))?.type === 'CallExpression';
+  return text.includes('elasticcode') || body.some((node) => node.source && node.type.startsWith('Export')) || exports.some(([, value]) => isCall(value));
+}
+
+/** Explains a syntax error if a step in a tag's cron expression has ended its comment. @param {any} error */
+function explainCron(error) {
+  const found = error instanceof SyntaxError && /\/\*(?:(?!\*\/)[^])*?@(?:task|durable|webhook)\b(?:(?!\*\/)[^])*?\bcron=["'][^"'\n]*\*\//.exec(text);
+  if (!found) return error;
+  const line = text.slice(0, found.index + found[0].length).split('\n').length;
+  return mistake({ loc: { start: { line } } }, 'the "*/" in the cron expression ends the comment; put the tag in a // comment, or declare the function with task({ name, cron, run })');
+}
+
 function readModule() {
   const { program, comments } = parse();
   const defined = definitions(program.body);
@@ -475,15 +507,17 @@ function readModule() {
     const kind = has('durable') ? 'durable' : f.generator ? 'generator' : 'plain';
     found.set(name, { name, kind, doc, source: text.slice(at.start, at.end), settings, parameters: parameters(f, doc), mistyped: mistypedParameter(name, f, doc), ...(has('webhook') && webhookOf(name, at, settings)) });
   }
+  if (process.argv[2] === 'exported' && (found.size ? text.includes('elasticcode') && awaits.hasDeclaration(program) : mayExportDeclarations(program.body, listed, defined)))
+    found.set(PLACEHOLDER.name, PLACEHOLDER);
   const unawaited = text.includes('elasticcode') ? awaits.forgottenAwaits(program) : [];
-  return { functions: [...found.values()].map(withPurity), ignored_tags: comments.flatMap((comment) => [...ignoredTags(comment)]), imported_calls: importedCalls, unserved, unawaited };
+  return { functions: [...found.values()].map(withPurity), ignored_tags: comments.flatMap((comment) => [...ignoredTags(comment)]), imported_calls: importedCalls, unserved, unawaited, unsettled };
 }
 
 let answer;
 try {
   answer = readModule();
 } catch (thrown) {
-  const error = /** @type {any} */ (thrown);
+  const error = explainCron(thrown);
   answer = { error: `${error.loc ? `line ${error.loc.line}: ` : ''}${error.message}` };
 }
 process.stdout.write(JSON.stringify(answer));

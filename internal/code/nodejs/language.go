@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -156,6 +157,7 @@ func (l Language) Prepare(ctx context.Context, p *messages.Processor, c build.Ch
 	if err != nil {
 		return err
 	}
+	e.Functions, e.AppPrefix = slices.DeleteFunc(e.Functions, (*messages.Function).IsPlaceholder), p.GetAppPrefix()
 	e.Notes = append(e.Notes, l.IgnoredSettings(p, c)...)
 	e.Interpreter, e.ModulePath, e.Overrides = l.Path, c.Module.File, p.GetOverrides()
 	if err := installNodeProject(ctx, l.Host, l.Interpreter, c, p.GetBuild(), progress, e); err != nil || !isTypeScript(c.Module.File) {

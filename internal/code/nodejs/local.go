@@ -3,6 +3,7 @@ package nodejs
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/internal/code/build"
@@ -25,6 +26,7 @@ func PrepareLocal(ctx context.Context, p *messages.Processor, c build.Checkout, 
 	if err != nil {
 		return err
 	}
+	e.Functions, e.AppPrefix = slices.DeleteFunc(e.Functions, (*messages.Function).IsPlaceholder), p.GetAppPrefix()
 	if e.Interpreter, err = filepath.Abs(l.Path); err != nil {
 		return err
 	}

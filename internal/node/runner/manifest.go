@@ -66,7 +66,7 @@ func completeManifest(m *messages.Manifest, warnings []string, masked *mask) (*m
 func checkManifest(m *messages.Manifest) error {
 	switch count, size := max(len(m.Functions), len(m.Sockets)), proto.Size(m); {
 	case len(m.Functions) == 0:
-		return fmt.Errorf("the app has no tasks; mark its functions with @task")
+		return fmt.Errorf("the app has no tasks; mark its functions with @task, or in Node.js export a declaration such as task({ name, run })")
 	case count > messages.MaxAppTasks:
 		return fmt.Errorf("the app has too many tasks: %d (limit %d)", count, messages.MaxAppTasks)
 	case size > messages.MaxManifest:

@@ -15,7 +15,7 @@ import (
 )
 
 // readModuleManifest merges what a worker reports about a single module into the parser's manifest.
-// Only Python workers report anything.
+// Python workers complete the parser's functions, and Node.js workers add their declarations.
 func readModuleManifest(env *messages.Environment, text string, masked *mask) (*messages.Manifest, error) {
 	m, reported := new(messages.Manifest), new(messages.Manifest)
 	err := errors.Join(protojson.Unmarshal([]byte(env.Manifest), m), protojson.Unmarshal([]byte(cmp.Or(text, "{}")), reported))
@@ -23,7 +23,7 @@ func readModuleManifest(env *messages.Environment, text string, masked *mask) (*
 		return nil, fmt.Errorf("cannot read the module's functions: %w", err)
 	}
 	for _, f := range reported.Functions {
-		m.Functions = mergeFunction(m.Functions, f)
+		m.Functions = mergeFunction(m.Functions, f, env.Language == messages.NodeJS)
 	}
 	if len(m.Functions) == 0 {
 		return nil, fmt.Errorf("module %s has no public function; imported functions are not deployed", env.Module)
@@ -45,11 +45,11 @@ func readModuleManifest(env *messages.Environment, text string, masked *mask) (*
 	return completeManifest(m, reported.Warnings, masked)
 }
 
-// mergeFunction adds an inherited method, or completes a function that the parser has found.
-func mergeFunction(parsed []*messages.Function, reported *messages.Function) []*messages.Function {
+// mergeFunction adds an inherited method or a declared function, or completes a function that the parser has found.
+func mergeFunction(parsed []*messages.Function, reported *messages.Function, declared bool) []*messages.Function {
 	at := slices.IndexFunc(parsed, func(f *messages.Function) bool { return f.Name == reported.Name })
 	if at < 0 {
-		if !reported.Kind.Method() {
+		if !declared && !reported.Kind.Method() {
 			return parsed
 		}
 		annotation.Describe(reported)

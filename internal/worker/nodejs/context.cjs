@@ -29,7 +29,8 @@ function thisCall(runner) {
     subject: scope?.subject ?? '',
     lastCheckpoint: origin.checkpoint,
     get signal() {
-      return attempt().signal;
+      const inStep = runner.strays.origin.getStore()?.step !== undefined;
+      return execution?.signal && !inStep ? execution.signal.signal : attempt().signal;
     },
     get stopping() {
       return execution ? undefined : runner.live.stopping();

@@ -10,7 +10,7 @@ const { BadResult, decode } = require('elasticcode/lib/values.cjs');
 const { bounded } = require('./failures.cjs');
 const { Site, Wait } = require('./pending.cjs');
 const { Replies } = require('./replies.cjs');
-const { Shields } = require('./shields.cjs');
+const { Shields, current, protects } = require('./shields.cjs');
 const { Timers } = require('./timers.cjs');
 const { Transaction } = require('./transaction.cjs');
 
@@ -83,6 +83,10 @@ class Execution extends Transaction {
   id = ''; // of the call
   running = false; // a turn is running, and the function has not ended
   cancelled = false;
+  /** The cancellation that the function has received. @type {Error | undefined} */
+  cancellation;
+  /** Only a declared function has one. @type {InstanceType<typeof import('./signal.cjs').DurableSignal> | undefined} */
+  signal;
   ticked = false; // the function has called process.nextTick
   timers = new Timers();
   shields = new Shields();
@@ -274,6 +278,14 @@ class Execution extends Transaction {
     return wait.pending(() => this.abandon(wait, cancellation('')));
   }
 
+  /** @param {Iterable<unknown>} members */
+  async settle(members) {
+    const earlier = this.cancellation; // a function receives its cancellation only once
+    const outcomes = await Promise.allSettled(members);
+    if (this.cancellation !== earlier && !protects(current.getStore())) throw this.cancellation;
+    return outcomes;
+  }
+
   /** Interrupts the current waiters of a shield. Awaiting it again returns its outcome. @param {AnyWait} wait @param {Error} error */
   abandon(wait, error) {
     for (const { reject } of wait.waiters.splice(0)) reject(error);
@@ -357,6 +369,7 @@ class Execution extends Transaction {
   /** Cancels everything that the function awaits outside a shield. The waiters resume when the children have ended. @param {Error} error */
   interrupt(error) {
     this.cancelled = true;
+    this.cancellation = error;
     for (const child of [...this.open.values(), ...this.unsent.values()]) {
       if (!child.interruptible()) continue;
       child.interruption = error;
@@ -365,6 +378,7 @@ class Execution extends Transaction {
     }
     for (const wait of [...this.waits.keys()]) if (wait.interruptible() && this.withdraw(wait)) this.interruptions.push(() => wait.settle({ error }));
     for (const wait of this.shielded) if (wait.interruptible()) this.interruptWaiters(wait, error);
+    this.signal?.abort(error); // last, so that the calls of its listeners are not cancelled
     this.resumeInterrupted();
   }
 

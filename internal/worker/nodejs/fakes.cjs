@@ -18,7 +18,8 @@ async function installFakes(module, relay, manifest) {
     if (!task) {
       // After a misspelt name, the test would run the real task.
       const isOwn = !name.includes('.') || sockets.some((each) => each.name === name) || Object.keys(module.files).some((own) => name.startsWith(`${own}.`));
-      if (isOwn) throw Object.assign(new Error(), { stack: `cannot fake ${name}, because it is not a plain task of the app; its tasks are: ${tasks.map((each) => each.name).join(', ') || 'none'}` });
+      const besideDeclared = [...module.declared.values()].some(({ socket }) => socket.split('.')[0] === name.split('.')[0]);
+      if (isOwn || besideDeclared) throw Object.assign(new Error(), { stack: `cannot fake ${name}, because it is not a plain task of the app; its tasks are: ${tasks.map((each) => each.name).join(', ') || 'none'}` });
       functions.push({ name, parameters: ANY_ARGUMENTS });
       sockets.push({ name, socket: { function: name } });
       module.signatures[name] = { positional: [], named: [], rest: true };

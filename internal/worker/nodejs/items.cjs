@@ -68,7 +68,7 @@ function emit(runner, origin, value) {
     const item = draft(runner, value, 'item');
     return execution.emit(Buffer.byteLength(item.text), () => send(execution.call, item));
   }
-  if (origin.scope) throw new TypeError('an actor method cannot emit items; return them, or add @durable to the method');
+  if (origin.scope) throw new TypeError('an actor method cannot emit items; return them, or make the method durable');
   if (!call || call.ended) throw new Error('the call has already ended');
   const stream = origin.stream ?? (origin.emitted ??= new Stream(call));
   if (stream.append(encodeStored(call, value, 'item'), '')) call.awaitResponse();

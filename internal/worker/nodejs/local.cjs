@@ -4,6 +4,7 @@
 
 const fs = require('node:fs');
 const elasticcode = require('elasticcode');
+const { BLOB_PATH } = require('elasticcode/lib/tags.cjs');
 const lifecycle = require('elasticcode/lib/lifecycle.cjs');
 const pipe = require('./pipe.cjs');
 const { Activation } = require('./activation.cjs');
@@ -13,13 +14,20 @@ const { Runner } = require('./runner.cjs');
 const { install } = require('./side_effects.cjs');
 const { Transaction } = require('./transaction.cjs');
 
-/** @typedef {import('./runner.cjs').Hello & {local: {consent?: boolean, debug?: boolean, load_only?: boolean, stopped: string}}} Hello */
+/** @typedef {import('./runner.cjs').Hello & {local: {consent?: boolean, debug?: boolean, load_only?: boolean, manifest?: string, stopped: string}}} Hello */
 
 const [IMPORT_FAILED, SIDE_EFFECT] = [70, 71]; // exit statuses
 const { exit } = process; // the runner replaces it
 
-/** Adds the function with which flowcli reads the state of a new actor. @param {InstanceType<typeof Runner>} runner */
-function addProbe(runner) {
+/** Adds the functions with which flowcli inspects the code. @param {InstanceType<typeof Runner>} runner */
+function addProbes(runner) {
+  runner.module.overrides['?describe'] = (/** @type {string} */ name) => {
+    const declared = runner.module.declared.get(name);
+    return declared && { function: declared.describe(), pure: declared.isPure };
+  };
+  // flowcli does not fetch stored blobs for this, so a schema would not see the real arguments.
+  runner.module.overrides['?misfit'] = (/** @type {string} */ name, /** @type {string} */ _kind, /** @type {string} */ json) =>
+    (!json.includes(BLOB_PATH) && runner.module.declared.get(name)?.misfit(runner.inputs.decode(json))) || '';
   runner.module.overrides['?defaults'] = (/** @type {string} */ method, /** @type {string} */ actorId) => {
     const scope = new Transaction(runner.module.findMethod(method)[0], actorId);
     const call = /** @type {import('./call.cjs').AnyCall} */ (runner.running());
@@ -44,12 +52,23 @@ function debug() {
   };
 }
 
+/** @param {Hello} hello @param {string} manifest */
+function writeManifest({ local }, manifest) {
+  if (local.manifest) fs.writeFileSync(local.manifest, manifest);
+}
+
 /** @param {Hello} hello @param {InstanceType<typeof Module>} module @param {{active: boolean}} guard */
 async function serve(hello, module, guard) {
   const runner = new Runner(hello, module);
   runner.print = (fd, data) => pipe.writeAll(runner.running() ? 2 : fd, data);
-  if (!hello.local.consent) runner.start = async () => void lifecycle.callHooks.splice(0);
-  addProbe(runner);
+  const start = runner.start.bind(runner);
+  const { manifest } = hello;
+  runner.start = async () => {
+    writeManifest(hello, module.describe(manifest)); // flowcli reads it as soon as the worker is ready
+    if (hello.local.consent) await start();
+    else lifecycle.callHooks.splice(0);
+  };
+  addProbes(runner);
   await runner.load();
   if (hello.local.debug) process.on('exit', debug());
   guard.active = !hello.local.consent;
@@ -72,7 +91,8 @@ async function main() {
     Object.assign(process.env, hello.variables);
     Object.assign(globalThis, { elasticcode, [Symbol.for('elasticcode')]: elasticcode });
     if (hello.root) process.chdir(hello.root);
-    await module.load(hello.file);
+    await module.load(hello.file, hello.app_prefix);
+    writeManifest(hello, module.describe(hello.manifest));
     exit(0);
   } catch (error) {
     pipe.writeAll(2, Buffer.from(`${failure(error, 1 << 16)[2]}\n`));

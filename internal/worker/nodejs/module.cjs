@@ -2,7 +2,9 @@
 // Loads the module that the node's first frame specifies, and binds arguments to its functions.
 
 const { pathToFileURL } = require('node:url');
+const { registry } = require('elasticcode/lib/registry.cjs');
 const { prepare } = require('./loader.cjs');
+const { NOTHING, ROUTES, isEmpty } = require('./routes.cjs');
 
 /**
  * A function's parsed parameters: positional names, the names in a destructured last parameter such as `{one, two}`,
@@ -11,16 +13,6 @@ const { prepare } = require('./loader.cjs');
  */
 
 /** Source code that replaces a function. @typedef {{function: string, code: string}} Override */
-
-const ROUTES = ['plugs', 'output'];
-/** @type {Record<string, object>} */
-const NOTHING = {};
-
-/** @param {object} o */
-function isEmpty(o) {
-  for (const _ in o) return false;
-  return true;
-}
 
 const isNumber = (/** @type {unknown} */ value) => typeof value === 'number' || typeof value === 'bigint';
 
@@ -45,6 +37,8 @@ class Module {
     this.exports = {};
     /** Functions that replace the module's. @type {Record<string, Function>} */
     this.overrides = {};
+    /** The exported declarations' functions and methods. @type {Map<string, InstanceType<typeof import('./declared.cjs').Declared>>} */
+    this.declared = new Map();
   }
 
   /** Installs the loader's hooks. It must run before process.env is replaced. @param {string} file @param {string[]} paths @param {Override[]} overrides */
@@ -58,10 +52,16 @@ class Module {
     return prepare([file, ...Object.values(this.files)], file.endsWith('ts') ? paths : [], tails);
   }
 
-  /** @param {string} file */
-  async load(file) {
+  /** @param {string} file @param {string} [prefix] of the processor's sockets */
+  async load(file, prefix = '') {
     for (const [name, path] of Object.entries(this.files)) this.modules.set(name, await exportsOf(path));
     this.exports = await exportsOf(file);
+    if (!registry.isEmpty) this.declared = require('./discovery.cjs').findDeclared(this, prefix);
+  }
+
+  /** Returns the parser's manifest with the declarations, which only a worker can see. */
+  describe(manifest = '') {
+    return this.declared.size ? require('./discovery.cjs').withDeclared(this, manifest) : manifest;
   }
 
   /**
@@ -80,28 +80,37 @@ class Module {
   /** Returns a function and its receiver. @param {string} name @returns {[Function, any]} */
   find(name) {
     const [found, holder] = this.lookUp(name);
-    return [this.signatures[name]?.webhook ? require('./webhook.cjs').asWebhook(found) : found, holder];
+    const declared = this.declared.get(name);
+    return [(declared ?? this.signatures[name])?.webhook ? require('./webhook.cjs').asWebhook(found) : (declared?.checked(found) ?? found), holder];
   }
 
   /** @param {string} name @returns {[Function, any]} */
   lookUp(name) {
     if (Object.hasOwn(this.overrides, name)) return [this.overrides[name], undefined];
+    const declared = this.declared.get(name);
+    if (declared) return [declared.code, undefined];
     const dot = name.lastIndexOf('.'); // in an app, a name starts with its module
     const [exports, own] = [dot < 0 ? this.exports : (this.modules.get(name.slice(0, dot)) ?? {}), name.slice(dot + 1)];
     const { default: main } = exports;
     for (const holder of [exports, main]) if (typeof holder?.[own] === 'function') return [holder[own], holder === main ? main : undefined];
     if (typeof main === 'function' && name in this.signatures) return [main, undefined];
-    throw new ReferenceError(`module ${this.name} has no function ${name}; available: ${Object.keys(this.signatures).join(', ')}`);
+    throw new ReferenceError(`module ${this.name} has no function ${name}; available: ${this.names()}`);
+  }
+
+  names() {
+    return [...Object.keys(this.signatures), ...this.declared.keys()].join(', ');
   }
 
   /** Returns an actor's class, and the name of its method. @param {string} name such as Cart.add @returns {[any, string]} */
   findMethod(name) {
     const parts = name.split('.'); // in an app, a name starts with its module
     const [actor, method] = parts.splice(-2);
+    const declared = this.declared.get(name)?.actor;
+    if (declared) return [declared, method];
     const exports = parts.length ? (this.modules.get(parts.join('.')) ?? {}) : this.exports;
     const { default: main } = exports;
     const found = [exports[actor], main?.[actor], main].find((candidate) => typeof candidate?.prototype?.[method] === 'function');
-    if (!found) throw new ReferenceError(`module ${this.name} has no method ${name}; available: ${Object.keys(this.signatures).join(', ')}`);
+    if (!found) throw new ReferenceError(`module ${this.name} has no method ${name}; available: ${this.names()}`);
     return [found, method];
   }
 
@@ -111,6 +120,8 @@ class Module {
    * @param {() => any[]} asText returns the values again, with each number as the string that spells it
    */
   bind(name, values, asText) {
+    const declared = this.declared.get(name);
+    if (declared) return declared.bind(values);
     let named = values.pop();
     const signature = this.signatures[name] ?? { positional: name.includes('.') ? ['actor_id'] : [], named: [], rest: true };
     // A workflow step passes the object for a destructured last parameter by position.

@@ -25,7 +25,7 @@ const { Strays } = require('./strays.cjs');
  * @typedef {import('./pipe.cjs').Answer} Answer
  * @typedef {import('./strays.cjs').Origin} Origin
  * @typedef {Runner} AnyRunner
- * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, blobs?: string, dir?: string, root?: string, log_marks?: boolean, checked?: boolean, together?: boolean, debug?: {port?: number}, relay?: string, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
+ * @typedef {{module: string, file: string, paths: string[], programs?: Record<string, string>, manifest?: string, describe?: boolean, app_prefix?: string, blobs?: string, dir?: string, root?: string, log_marks?: boolean, checked?: boolean, together?: boolean, debug?: {port?: number}, relay?: string, memory?: number, max_log: number, max_result: number, max_traceback: number, variables?: Record<string, string>, overrides?: import('./module.cjs').Override[], functions?: Record<string, import('./module.cjs').Signature>}} Hello
  */
 
 /**
@@ -107,7 +107,8 @@ class Runner {
 
   async load() {
     if (this.hello.root) process.chdir(this.hello.root);
-    await this.module.load(this.hello.file);
+    await this.module.load(this.hello.file, this.hello.app_prefix);
+    if (this.hello.manifest || this.hello.describe) this.hello.manifest = this.module.describe(this.hello.manifest);
     if (this.hello.relay) this.hello.manifest = await require('./fakes.cjs').installFakes(this.module, this.hello.relay, this.hello.manifest ?? '{}');
     await this.start();
     this.variables.note();

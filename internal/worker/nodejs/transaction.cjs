@@ -29,7 +29,7 @@ function requestJSON({ args, tree, ...options }, members) {
 
 /** Throws when a plain method awaits a call. @returns {never} */
 function cannotWait() {
-  throw new TypeError('an actor method cannot await or return a call, because the call is sent only after the method has finished; omit the await, or add @durable to the method');
+  throw new TypeError('an actor method cannot await or return a call, because the call is sent only after the method has finished; omit the await, or make the method durable');
 }
 
 /** @type {any} */
@@ -144,7 +144,7 @@ class Transaction {
     const members = this.actorChanges(state);
     if (readonly && (members.length || requests.length))
       throw new ReadOnly(`the method is @readonly, but it ${requests.length ? 'submitted a call' : this.reminders.size ? 'set a reminder' : this.writes?.notifications.length ? 'sent a notification' : "changed the actor's state"}`);
-    if (requests.length > MAX_REQUESTS) throw new BadResult(`the method submitted ${requests.length} calls (limit ${MAX_REQUESTS}); submit the calls together as one workflow, or add @durable to the method`);
+    if (requests.length > MAX_REQUESTS) throw new BadResult(`the method submitted ${requests.length} calls (limit ${MAX_REQUESTS}); submit the calls together as one workflow, or make the method durable`);
     const size = requests.reduce((sum, request) => sum + sizeOf(request), 0);
     if (size > MAX_VALUE) throw new BadResult(`the arguments of the submitted calls are too large: ${size} bytes of JSON (limit ${MAX_VALUE})`);
     if (requests.length) members.push(`"requests":[${requests.map((request, i) => requestJSON(request, { number: i + 1 }))}]`);

@@ -6,6 +6,7 @@ compensation follows a child with a timeout:
     - {advance: 2h}
     - {error: {type: cancelled}}
     - {effects: [reserved 1, released]}
+    - {warned: false}
 
 compensation follows the last of several children:
   do:
@@ -24,6 +25,7 @@ compensation follows a step that ignores its cancellation:
     - {effects: [holding]}
     - cancel
     - {result: alone}
+    - {warned: true}
 
 a retry follows a step that ignores its time limit:
   do:
@@ -37,6 +39,7 @@ a shielded event survives a timeout:
     - {advance: 90m}
     - {answer: approved, with: ada}
     - {result: ada}
+    - {warned: false}
 
 a shielded event does not keep a call open:
   do:

@@ -56,7 +56,7 @@ For your editor and your tests, install the package elasticcode in your virtual 
   flowcli dev
 
 Call it in another terminal:
-  flowcli run NAME.add 2 3`,
+  flowcli run NAME.add a=2 b=3`,
 	afterSettings: `Under "elasticcode", select your code, as in "app": "src/tasks/*.ts". Then install the package, and run the code:
   npm install "$(flowcli sdk typescript)"
   flowcli dev`,

@@ -123,5 +123,5 @@ func importApp(ctx context.Context, c *cli.CLI, tree localcode.Tree, p *messages
 	case p.App == "":
 		return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the module has no public function")
 	}
-	return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the app has no tasks").WithHint("mark its functions with @task")
+	return nil, messages.Errorf(messages.NotFound, dryRunOp, p.Module, "the app has no tasks").WithHint("mark its functions with @task, or in Node.js export a declaration such as task({ name, run })")
 }

@@ -58,11 +58,11 @@ def endless():
 """
 
 TYPESCRIPT = """
-import { step } from "elasticcode";
+import { step, task } from "elasticcode";
 const BASE = 100;
 
-/** @task time_limit=1ms */
-export function plain(n: number) { const seen = BASE + n; debugger; return seen; }
+// The other functions have tags.
+export const plain = task({ name: "bakery.plain", timeLimit: "1ms", run(n: number) { const seen = BASE + n; debugger; return seen; } });
 
 /** @actor */
 export class Cart {

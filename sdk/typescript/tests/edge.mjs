@@ -1,0 +1,63 @@
+// Tests elasticcode/edge with a scripted fetch. sim/features tests it against a real node.
+import assert from 'node:assert/strict';
+import { webcrypto } from 'node:crypto';
+import { test } from 'node:test';
+import { connect } from '../elasticcode/edge.mjs';
+
+globalThis.crypto ??= webcrypto; // for Node.js 18
+let now = 0;
+Date.now = () => now;
+const realTimeout = setTimeout;
+globalThis.setTimeout = (run, delay) => realTimeout(run, delay < 10_000 ? ((now += delay), 0) : delay); // skips the pauses between retries
+
+/** @param {number} status @param {object} body */
+const json = (status, body) => new Response(JSON.stringify(body), { status });
+const offline = new TypeError('Failed to fetch');
+
+/** Returns a network that gets these responses, and then none. @param {(Response | Error)[]} responses */
+function script(...responses) {
+  const requests = [];
+  globalThis.fetch = async (url, { body, headers }) => {
+    requests.push({ url, token: headers.get('Authorization'), ...JSON.parse(body) });
+    const response = responses.shift() ?? offline;
+    if (response instanceof Error) throw response;
+    return response;
+  };
+  return { flow: connect(['http://127.0.0.1:1/flow/', '127.0.0.1:2'], { token: 't' }), sent: (/** @type {string} */ name) => requests.map((each) => each[name]) };
+}
+
+test('a call keeps its key across failures and nodes', async () => {
+  const { flow, sent } = script(offline, new Response('<html>'), json(503, {}), json(200, { id: 'c', state: 'running' }),
+    json(200, { id: 'c', state: 'finished', resultSize: '1' }), json(200, { id: 'c', state: 'finished', result: '7' }));
+  assert.equal(await flow.get('shop.Cart').get('ada').add.run('tea', undefined), 7);
+  assert.equal(new Set(sent('id').slice(0, 4)).size, 1);
+  assert.match(sent('id')[0], /^[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-8[\da-f]{3}-[\da-f]{12}$/);
+  assert.deepEqual(sent('url').slice(0, 2), ['http://127.0.0.1:1/flow/flow.v1.Tasks/Run', 'http://127.0.0.1:2/flow.v1.Tasks/Run']);
+  assert.deepEqual([sent('socket')[0], sent('data')[0], sent('token')[0]], ['shop.Cart.add', '["ada","tea"]', 'Bearer t']);
+});
+
+test('an answer keeps its key across failures', async () => {
+  const { flow, sent } = script(json(200, { id: 'c', workflow: 'w' }), offline, json(200, {}));
+  await flow.call('c').answer({ name: 'go' }, 1);
+  assert.deepEqual(sent('id'), ['c', 'w', 'w']);
+  assert.ok(sent('answerId')[1] && sent('answerId')[1] === sent('answerId')[2]);
+});
+
+test('a refusal and a failed call are not retried', async () => {
+  const { flow, sent } = script(json(404, { code: 'not_found', message: 'no such socket' }), json(200, { id: 'c', state: 'failed', error: { type: 'bad_value', message: 'bad' } }));
+  await assert.rejects(flow.get('a').enqueue(), { name: 'FlowError', code: 'not_found', message: 'no such socket' });
+  await assert.rejects(flow.get('a').run(), { code: 'failed', type: 'bad_value', call: 'c' });
+  assert.equal(sent('url').length, 2);
+});
+
+test('retries end with the key for a resend', async () => {
+  await assert.rejects(script().flow.get('a').options({ key: 'k', enqueueTimeout: '2s' }).enqueue(), { code: 'unavailable', key: 'k', message: /within 2 s.*Failed to fetch/ });
+  await assert.rejects(script().flow.get('a').options({ signal: AbortSignal.abort('stop') }).run(), (reason) => reason === 'stop');
+});
+
+test('values that JSON would change are refused', async () => {
+  const { flow, sent } = script();
+  for (const value of [new Map(), NaN, Buffer.of(1), () => {}]) await assert.rejects(flow.get('a').enqueue({ value }), /sends only JSON/);
+  assert.throws(() => flow.get('a').options({ retries: 1 }), /unknown option retries/);
+  assert.deepEqual(sent('url'), []);
+});
