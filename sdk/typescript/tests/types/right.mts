@@ -1,7 +1,7 @@
 // Correct uses. This file must compile.
 import * as v from "valibot";
 import { z } from "zod";
-import { actor, call, connect, durable, scopedToken, settle, sleep, step, task, watch, webhook, workflow, type File } from "elasticcode";
+import { actor, call, connect, durable, scopedToken, settle, sleep, step, task, watch, webhook, workflow, type Duration, type File, type PolicyOptions } from "elasticcode";
 import { open } from "elasticcode/browser";
 import { connect as connectEdge } from "elasticcode/edge";
 import { Cart, Declined, approved, charge, checkout, refund, sweep } from "./shop.mjs";
@@ -64,7 +64,7 @@ export const anyResult: Date = await open("/flow", () => "token").result();
 webhook({ name: "hooks.push", verify: "github", secret: "signing", wait: true, methods: ["POST"], run: (request) => new Response(request.text()) });
 await task({ name: "orders.page", input: z.number().default(1), run: (page) => is<number>()(page) }).run();
 task({ name: "mail.at", per: "tenant", run: (job: { tenant?: string; due: Date | string }) => job.due });
-await step("charge", () => 1, { noRetry: [Declined, "TypeError"] });
+await step("charge", () => 1, { noRetry: [Declined.name, "TypeError"] });
 const [first, second] = await settle([refund.run("r-1"), Cart.get("ada").total.run()]);
 is<PromiseSettledResult<string>>()(first);
 is<PromiseSettledResult<number>>()(second);
@@ -73,3 +73,8 @@ const edge = connectEdge("https://flow.example.com");
 is<number>()(await edge.get<typeof Cart>("shop.Cart").get("ada").total.run());
 await (await edge.get<typeof checkout>("shop.checkout").enqueue({ customer: "ada" })).answer(approved, { by: "bob" });
 for await (const each of open<typeof lines>("/flow", () => "token").events()) if (each.type === "item") is<string>()(each.value);
+
+// Generic code that was written for release 0.4.0.
+export const pause = <D extends Duration>(duration: D) => sleep(duration);
+export const finalErrors = (options: PolicyOptions): readonly string[] => options.noRetry ?? [];
+export const total = <C,>(): Promise<number> => open<C>("https://flow.example.com", () => "token").result();

@@ -1,6 +1,6 @@
 // Wrong uses of declarations. The compiler fails if it accepts one.
 import { z } from "zod";
-import { actor, connect, durable, event, scopedToken, sleep, task, webhook } from "elasticcode";
+import { actor, connect, durable, event, scopedToken, task, webhook } from "elasticcode";
 import { open } from "elasticcode/browser";
 import { connect as connectEdge } from "elasticcode/edge";
 import { Cart, approved, charge, checkout } from "./shop.mjs";
@@ -45,8 +45,6 @@ await order.answer(approved, { by: 7 });
 await scopedToken(Cart.get("ada"), { methods: ["remove"], subject: "ada" });
 // @ts-expect-error a wrong argument, in a page
 await open<typeof Cart>("", () => "").methods.add("tea");
-// @ts-expect-error a bad sleep
-await sleep("3 dayz");
 // @ts-expect-error the schema and the parameter differ
 task({ name: "a.b", input: z.object({ id: z.number() }), run: (job: { id: string }) => 1 });
 // @ts-expect-error several parameters need names

@@ -37,7 +37,7 @@ export const Cart = actor({
     cents = 0;
     add(item: z.infer<typeof Item>) { return (this.cents += item.cents); }
     total() { return this.sum(); }
-    async pay() { return charge.options({ retries: 0, noRetry: [Declined] }).run({ customer: `${thisCall().actorId}`, cents: this.cents }); }
+    async pay() { return charge.options({ retries: 0, noRetry: [Declined.name] }).run({ customer: `${thisCall().actorId}`, cents: this.cents }); }
     private sum() { return this.cents; }
   },
 });
