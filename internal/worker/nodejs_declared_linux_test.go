@@ -87,6 +87,8 @@ exports.d = task({ name: "functions.slow", input: Slow, run: echo })
 exports.e = task({ name: "functions.declined", run() { throw new Declined("no") } })
 exports.f = task({ name: "functions.routed", parameters: ["a", "plugs"], run: echo })
 exports.h = task({ name: "functions.keyed", per: "n", run: echo })
+exports.optional = task({ name: "functions.optional", input: schema((value = { n: 5 }) => check(value)), run: (value) => value })
+exports.anything = task({ name: "functions.anything", input: schema((value) => ({ value })), run: (value) => value })
 exports.g = actor({ name: "functions.Box", methods: { put: { input: Doubled }, slow: { input: Slow }, any: {} },
   class: class { put(value) { return value } slow() {} any(...values) { exports.a.run(1); return values } } })`)
 	for _, c := range [][]string{
@@ -102,6 +104,8 @@ exports.g = actor({ name: "functions.Box", methods: { put: { input: Doubled }, s
 		{"doubled", `{"n":2}`, `OK [{"n":4}]`},
 		{"doubled", `n="2"`, `BAD_RESULT bad_value: doubled: bad input: n: expected a number`},
 		{"keyed", `"2030-01-02T03:04:05Z"`, `OK [{}]`},
+		{"optional", `"2030-01-02T03:04:05Z"`, `OK {"n":10}`},
+		{"anything", `"2030-01-02T03:04:05Z"`, `OK "2030-01-02T03:04:05Z"`},
 		{"keyed", `"2030"`, `OK ["2030"]`},
 		{"one", `"2030-01-02T03:04:05Z"`, `OK ["2030-01-02T03:04:05Z"]`},
 		{"slow", `n=2`, `OK [{"n":4}]`},
@@ -146,6 +150,8 @@ const nodeCancelledFunctions = `const run = {
 }
 for (const name in run) exports[name] = durable({ name: "functions." + name, run: run[name] })
 exports.checked = durable({ name: "functions.checked", input: Doubled, run: async (input) => input })
+let parses = 0
+exports.changing = durable({ name: "functions.changing", input: schema(() => ({ value: { id: parses++ } })), run: async (input) => input })
 exports.tagged = async () => { await Promise.allSettled([sleep(9)]); return thisCall().signal.aborted }`
 
 func TestNodeJSDeclaredFunctionReceivesItsCancellationOnce(t *testing.T) {
@@ -165,6 +171,7 @@ func TestNodeJSDeclaredFunctionReceivesItsCancellationOnce(t *testing.T) {
 		"listens":  {{nil, "SUSPENDED deadline=10s"}, {cancel, `SUSPENDED 1:a.heard["Cancelled"] deadline=3s`}, {nil, "TURN_CANCELLED"}},
 		"tagged":   {{nil, "SUSPENDED deadline=10s"}, {cancel, "OK false" + warning}},
 		"checked":  {{nil, "BAD_RESULT bad_value: checked: bad input: n: expected a number"}},
+		"changing": {{nil, "BAD_RESULT bad_value: changing: bad input: the schema gives a different result each time…"}},
 		"answered": {{nodeAnswer("go", `{}`), `SUSPENDED awaits=go@functions.cjs:25 log="skipped an answer: the answer to go does not fit the event: n: expected a number\n"`},
 			{nodeAnswer("go", `{"n":1}`), `OK {"n":2}`}},
 	} {

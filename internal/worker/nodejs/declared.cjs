@@ -2,7 +2,7 @@
 // One declared function or method: its entry in the manifest, and how it receives its arguments.
 
 const { isGenerator } = require('elasticcode/lib/declarations.cjs');
-const { validate, validateNow } = require('elasticcode/lib/schemas.cjs');
+const { accepts, validate, validateForReplay, validateNow } = require('elasticcode/lib/schemas.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const { NOTHING, ROUTES, isEmpty } = require('./routes.cjs');
 
@@ -118,13 +118,18 @@ class Declared {
     return [...fields, { name: this.#unusedName('input'), kind: 'VAR_POSITIONAL' }];
   }
 
+  /** Reports whether the input cannot be the time that a schedule passes, but may be empty. @param {string} time */
+  #ignoresTick(time) {
+    return this.fields.length > 0 || (this.input && !this.actor && accepts(this.input, undefined) && !accepts(this.input, time));
+  }
+
   /**
    * Orders a call's arguments. The named ones that are not parameters become the fields of the last parameter.
    * @param {any[]} values the last element holds the named arguments
    */
   order(values) {
     const named = values.pop();
-    if (this.fields.length && typeof values[0] === 'string' && TICK.test(values[0])) values.shift();
+    if (typeof values[0] === 'string' && TICK.test(values[0]) && this.#ignoresTick(values[0])) values.shift();
     const { names } = this;
     let routed = NOTHING;
     const given = values.length;
@@ -147,7 +152,7 @@ class Declared {
     const bound = this.order(all);
     if (this.input && (this.actor || this.isDurable)) {
       const first = this.actor ? 1 : 0;
-      bound.values[first] = validateNow(this.input, bound.values[first], badInput);
+      bound.values[first] = (this.isDurable ? validateForReplay : validateNow)(this.input, bound.values[first], badInput);
     }
     return bound;
   }
