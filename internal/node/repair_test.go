@@ -277,6 +277,7 @@ func TestASingleNodeNamesEachDamagedFileAndExits(t *testing.T) {
 	w, s := &world{t: t}, newSupervised(t, t.TempDir(), "a")
 	s.start(t)
 	w.until("the node to be ready", s.ready)
+	w.until("the network to be closed", func() bool { who, err := identity.Read(s.config.Data); return err == nil && !who.Closing })
 	if err := errors.Join(s.stop(), os.WriteFile(filepath.Join(s.config.Data, "met"), []byte("{}"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
