@@ -68,6 +68,10 @@ class Editing(Development):
         self.assertEqual(self.call("bakery.Cart.add", "ada", "tea"), "2")
 
         self.move("jobs/bakery.ts", "jobs/orders.ts")
+        dev.expect("reloaded")
+        self.assertEqual(self.call("bakery.Cart.add", "ada", "tea"), "3")
+
+        self.edit("jobs/orders.ts", '"bakery.Cart"', '"orders.Cart"')
         self.follow(dev, "--reset")
         self.assertNotIn("@actor(", dev.output)
         self.assertEqual(self.call("orders.Cart.add", "ada", "tea"), "1")
