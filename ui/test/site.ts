@@ -68,7 +68,7 @@ test("the copy button of a terminal session copies only its commands", async () 
 
 test("the home page has a tab for each language", async () => {
   const { page } = await visit("/");
-  for (const [language, code] of Object.entries({ Go: "func subscribe", TypeScript: "function subscribe", Python: "def subscribe" })) {
+  for (const [language, code] of Object.entries({ Go: "func subscribe", TypeScript: "subscribe = durable", Python: "def subscribe" })) {
     await page.locator(".tabbed-labels label", { hasText: language }).click();
     await page.locator(".highlight", { hasText: code }).waitFor();
   }
