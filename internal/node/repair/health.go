@@ -103,7 +103,7 @@ func (s *HealthService) Damaged(nodes []*messages.Object, parked []string) (dama
 			damaged = append(damaged, &messages.DamagedServer{Name: r.Name, Reason: r.Reason, Parked: r.Parked, Obstacle: r.Obstacle, Advice: r.Advice})
 		case slices.Contains(parked, o.Name):
 			damaged = append(damaged, &messages.DamagedServer{Name: o.Name, Reason: "the cause is in its log", Parked: true,
-				Obstacle: "it has sent no report, so it may lack the network secret", Advice: "run the command in its log on its machine"})
+				Obstacle: "the server has sent no report, and may lack the network secret", Advice: "on that server, run the command from its log"})
 		}
 	}
 	return damaged
