@@ -384,4 +384,19 @@ const (
 	// LevelEarlySecrets is the first level whose commits give a variable such as TZ the same effect when
 	// it comes from a secret or from --worker-env.
 	LevelEarlySecrets = 13
+	// LevelExpectedSockets is the first level at which a call can wait for a socket that no code declares yet.
+	LevelExpectedSockets = 13
+	// LevelNodeQueues is the first level at which queues, schedules and settings belong to an external
+	// node instead of its version.
+	LevelNodeQueues = 13
+	// LevelPatches is the first level at which turns record the names given to patched.
+	LevelPatches = 13
+	// LevelBulkRepair is the first level that repairs durable calls by the code that one of their steps ran on.
+	LevelBulkRepair = 13
+	// LevelEmbeddedServers is the first level at which a server can run the code of its own program.
+	LevelEmbeddedServers = 13
+	// LevelImports is the first level with live exports and imports of actors.
+	LevelImports = 13
+	// LevelIndexes is the first level with indexes of actors.
+	LevelIndexes = 13
 )
