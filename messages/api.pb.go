@@ -2977,7 +2977,9 @@ type ListActorsResponse struct {
 	// The token for the next page. Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// The number of actors of the class that have state.
-	Total         int64 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
+	Total int64 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
+	// The class's indexes, by attribute. Only a page of `List` has them.
+	Indexes       []*IndexInfo `protobuf:"bytes,4,rep,name=indexes,proto3" json:"indexes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3033,6 +3035,383 @@ func (x *ListActorsResponse) GetTotal() int64 {
 	return 0
 }
 
+func (x *ListActorsResponse) GetIndexes() []*IndexInfo {
+	if x != nil {
+		return x.Indexes
+	}
+	return nil
+}
+
+// An index of an actor class.
+type IndexInfo struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Attribute string                 `protobuf:"bytes,1,opt,name=attribute,proto3" json:"attribute,omitempty"`
+	// Whether two actors are refused the same value.
+	Unique bool `protobuf:"varint,2,opt,name=unique,proto3" json:"unique,omitempty"`
+	// The value of an actor whose state lacks the attribute, as JSON. Empty if there is none.
+	DefaultValue string `protobuf:"bytes,3,opt,name=default_value,json=defaultValue,proto3" json:"default_value,omitempty"`
+	// Whether the index is still being built.
+	Building bool `protobuf:"varint,4,opt,name=building,proto3" json:"building,omitempty"`
+	// The number of actors that the build has read.
+	Progress int64 `protobuf:"varint,5,opt,name=progress,proto3" json:"progress,omitempty"`
+	// Whether the current code does not declare the index.
+	Undeclared    bool `protobuf:"varint,6,opt,name=undeclared,proto3" json:"undeclared,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IndexInfo) Reset() {
+	*x = IndexInfo{}
+	mi := &file_messages_api_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IndexInfo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IndexInfo) ProtoMessage() {}
+
+func (x *IndexInfo) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IndexInfo.ProtoReflect.Descriptor instead.
+func (*IndexInfo) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *IndexInfo) GetAttribute() string {
+	if x != nil {
+		return x.Attribute
+	}
+	return ""
+}
+
+func (x *IndexInfo) GetUnique() bool {
+	if x != nil {
+		return x.Unique
+	}
+	return false
+}
+
+func (x *IndexInfo) GetDefaultValue() string {
+	if x != nil {
+		return x.DefaultValue
+	}
+	return ""
+}
+
+func (x *IndexInfo) GetBuilding() bool {
+	if x != nil {
+		return x.Building
+	}
+	return false
+}
+
+func (x *IndexInfo) GetProgress() int64 {
+	if x != nil {
+		return x.Progress
+	}
+	return 0
+}
+
+func (x *IndexInfo) GetUndeclared() bool {
+	if x != nil {
+		return x.Undeclared
+	}
+	return false
+}
+
+// Selects actors by an indexed attribute. Each value is the JSON of a number, a string or a boolean.
+// Numbers sort before strings, and booleans count as 0 and 1. An empty field sets no condition.
+type ActorFilter struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Attribute string                 `protobuf:"bytes,1,opt,name=attribute,proto3" json:"attribute,omitempty"`
+	// Selects only this value.
+	Equals string `protobuf:"bytes,2,opt,name=equals,proto3" json:"equals,omitempty"`
+	// Selects the values that are greater than or equal to this one.
+	Start string `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
+	// Selects the values that are less than this one.
+	Stop string `protobuf:"bytes,4,opt,name=stop,proto3" json:"stop,omitempty"`
+	// If true, `start` itself is not selected.
+	ExcludeStart bool `protobuf:"varint,5,opt,name=exclude_start,json=excludeStart,proto3" json:"exclude_start,omitempty"`
+	// If true, `stop` itself is selected.
+	IncludeStop   bool `protobuf:"varint,6,opt,name=include_stop,json=includeStop,proto3" json:"include_stop,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActorFilter) Reset() {
+	*x = ActorFilter{}
+	mi := &file_messages_api_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActorFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActorFilter) ProtoMessage() {}
+
+func (x *ActorFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActorFilter.ProtoReflect.Descriptor instead.
+func (*ActorFilter) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *ActorFilter) GetAttribute() string {
+	if x != nil {
+		return x.Attribute
+	}
+	return ""
+}
+
+func (x *ActorFilter) GetEquals() string {
+	if x != nil {
+		return x.Equals
+	}
+	return ""
+}
+
+func (x *ActorFilter) GetStart() string {
+	if x != nil {
+		return x.Start
+	}
+	return ""
+}
+
+func (x *ActorFilter) GetStop() string {
+	if x != nil {
+		return x.Stop
+	}
+	return ""
+}
+
+func (x *ActorFilter) GetExcludeStart() bool {
+	if x != nil {
+		return x.ExcludeStart
+	}
+	return false
+}
+
+func (x *ActorFilter) GetIncludeStop() bool {
+	if x != nil {
+		return x.IncludeStop
+	}
+	return false
+}
+
+type FindActorsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
+	Class string       `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
+	Where *ActorFilter `protobuf:"bytes,2,opt,name=where,proto3" json:"where,omitempty"`
+	// The page size. The default is 100 and the maximum is 1,000. A page can have fewer actors, or
+	// none, even if it is not the last.
+	Rows int32 `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	// The `nextPageToken` of the previous response. Empty for the first page.
+	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// If true, includes each actor's state. A page is then limited to about 1 MiB.
+	State bool `protobuf:"varint,5,opt,name=state,proto3" json:"state,omitempty"`
+	// If true, the greatest value is first.
+	Reverse bool `protobuf:"varint,6,opt,name=reverse,proto3" json:"reverse,omitempty"`
+	// If true, lists only the actors whose value violates a unique index.
+	Duplicates    bool `protobuf:"varint,7,opt,name=duplicates,proto3" json:"duplicates,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindActorsRequest) Reset() {
+	*x = FindActorsRequest{}
+	mi := &file_messages_api_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindActorsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindActorsRequest) ProtoMessage() {}
+
+func (x *FindActorsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindActorsRequest.ProtoReflect.Descriptor instead.
+func (*FindActorsRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *FindActorsRequest) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *FindActorsRequest) GetWhere() *ActorFilter {
+	if x != nil {
+		return x.Where
+	}
+	return nil
+}
+
+func (x *FindActorsRequest) GetRows() int32 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *FindActorsRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+func (x *FindActorsRequest) GetState() bool {
+	if x != nil {
+		return x.State
+	}
+	return false
+}
+
+func (x *FindActorsRequest) GetReverse() bool {
+	if x != nil {
+		return x.Reverse
+	}
+	return false
+}
+
+func (x *FindActorsRequest) GetDuplicates() bool {
+	if x != nil {
+		return x.Duplicates
+	}
+	return false
+}
+
+type PruneIndexesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The processor's name or ID.
+	Processor     string `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PruneIndexesRequest) Reset() {
+	*x = PruneIndexesRequest{}
+	mi := &file_messages_api_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PruneIndexesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PruneIndexesRequest) ProtoMessage() {}
+
+func (x *PruneIndexesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PruneIndexesRequest.ProtoReflect.Descriptor instead.
+func (*PruneIndexesRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *PruneIndexesRequest) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+type PruneIndexesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The indexes that were dropped, each as `CLASS.ATTRIBUTE`.
+	Dropped       []string `protobuf:"bytes,1,rep,name=dropped,proto3" json:"dropped,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PruneIndexesResponse) Reset() {
+	*x = PruneIndexesResponse{}
+	mi := &file_messages_api_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PruneIndexesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PruneIndexesResponse) ProtoMessage() {}
+
+func (x *PruneIndexesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PruneIndexesResponse.ProtoReflect.Descriptor instead.
+func (*PruneIndexesResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *PruneIndexesResponse) GetDropped() []string {
+	if x != nil {
+		return x.Dropped
+	}
+	return nil
+}
+
 type GetActorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The class, as `PROCESSOR.CLASS`, or as its sockets' names without the method.
@@ -3044,7 +3423,7 @@ type GetActorRequest struct {
 
 func (x *GetActorRequest) Reset() {
 	*x = GetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3056,7 +3435,7 @@ func (x *GetActorRequest) String() string {
 func (*GetActorRequest) ProtoMessage() {}
 
 func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[38]
+	mi := &file_messages_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3069,7 +3448,7 @@ func (x *GetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActorRequest.ProtoReflect.Descriptor instead.
 func (*GetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{38}
+	return file_messages_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetActorRequest) GetClass() string {
@@ -3099,7 +3478,7 @@ type ReadMapRequest struct {
 
 func (x *ReadMapRequest) Reset() {
 	*x = ReadMapRequest{}
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3490,7 @@ func (x *ReadMapRequest) String() string {
 func (*ReadMapRequest) ProtoMessage() {}
 
 func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[39]
+	mi := &file_messages_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3124,7 +3503,7 @@ func (x *ReadMapRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadMapRequest.ProtoReflect.Descriptor instead.
 func (*ReadMapRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{39}
+	return file_messages_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReadMapRequest) GetClass() string {
@@ -3164,7 +3543,7 @@ type WatchActorRequest struct {
 
 func (x *WatchActorRequest) Reset() {
 	*x = WatchActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3176,7 +3555,7 @@ func (x *WatchActorRequest) String() string {
 func (*WatchActorRequest) ProtoMessage() {}
 
 func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[40]
+	mi := &file_messages_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3189,7 +3568,7 @@ func (x *WatchActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorRequest.ProtoReflect.Descriptor instead.
 func (*WatchActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{40}
+	return file_messages_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *WatchActorRequest) GetClass() string {
@@ -3232,7 +3611,7 @@ type WatchActorResponse struct {
 
 func (x *WatchActorResponse) Reset() {
 	*x = WatchActorResponse{}
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3244,7 +3623,7 @@ func (x *WatchActorResponse) String() string {
 func (*WatchActorResponse) ProtoMessage() {}
 
 func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[41]
+	mi := &file_messages_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3257,7 +3636,7 @@ func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorResponse.ProtoReflect.Descriptor instead.
 func (*WatchActorResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{41}
+	return file_messages_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *WatchActorResponse) GetNotifications() []*Notification {
@@ -3287,7 +3666,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3299,7 +3678,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[42]
+	mi := &file_messages_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3312,7 +3691,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{42}
+	return file_messages_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Notification) GetValue() string {
@@ -3357,7 +3736,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3369,7 +3748,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[43]
+	mi := &file_messages_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3382,7 +3761,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{43}
+	return file_messages_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -3448,7 +3827,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3460,7 +3839,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[44]
+	mi := &file_messages_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3473,7 +3852,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{44}
+	return file_messages_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -3520,14 +3899,16 @@ type ActorInfo struct {
 	Mailbox   *Mailbox        `protobuf:"bytes,9,opt,name=mailbox,proto3" json:"mailbox,omitempty"`
 	Reminders []*ReminderInfo `protobuf:"bytes,10,rep,name=reminders,proto3" json:"reminders,omitempty"`
 	// The actor's stored maps.
-	Maps          []*MapInfo `protobuf:"bytes,11,rep,name=maps,proto3" json:"maps,omitempty"`
+	Maps []*MapInfo `protobuf:"bytes,11,rep,name=maps,proto3" json:"maps,omitempty"`
+	// The value of the indexed attribute, as JSON. Only `Find` sets it.
+	IndexValue    string `protobuf:"bytes,12,opt,name=index_value,json=indexValue,proto3" json:"index_value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3539,7 +3920,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[45]
+	mi := &file_messages_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3552,7 +3933,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{45}
+	return file_messages_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -3632,6 +4013,13 @@ func (x *ActorInfo) GetMaps() []*MapInfo {
 	return nil
 }
 
+func (x *ActorInfo) GetIndexValue() string {
+	if x != nil {
+		return x.IndexValue
+	}
+	return ""
+}
+
 // A reminder, which is a future call that an actor has scheduled to one of its own methods.
 type ReminderInfo struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -3648,7 +4036,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3660,7 +4048,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[46]
+	mi := &file_messages_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3673,7 +4061,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{46}
+	return file_messages_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -3719,7 +4107,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3731,7 +4119,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[47]
+	mi := &file_messages_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3744,7 +4132,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{47}
+	return file_messages_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -3781,7 +4169,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3793,7 +4181,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[48]
+	mi := &file_messages_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3806,7 +4194,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{48}
+	return file_messages_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -3852,7 +4240,7 @@ type RewindRequest struct {
 
 func (x *RewindRequest) Reset() {
 	*x = RewindRequest{}
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3864,7 +4252,7 @@ func (x *RewindRequest) String() string {
 func (*RewindRequest) ProtoMessage() {}
 
 func (x *RewindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[49]
+	mi := &file_messages_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3877,7 +4265,7 @@ func (x *RewindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindRequest.ProtoReflect.Descriptor instead.
 func (*RewindRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{49}
+	return file_messages_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RewindRequest) GetId() string {
@@ -3940,7 +4328,7 @@ type RewindResponse struct {
 
 func (x *RewindResponse) Reset() {
 	*x = RewindResponse{}
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4340,7 @@ func (x *RewindResponse) String() string {
 func (*RewindResponse) ProtoMessage() {}
 
 func (x *RewindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[50]
+	mi := &file_messages_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4353,7 @@ func (x *RewindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindResponse.ProtoReflect.Descriptor instead.
 func (*RewindResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{50}
+	return file_messages_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RewindResponse) GetPlan() *RewindPlan {
@@ -4034,7 +4422,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4046,7 +4434,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[51]
+	mi := &file_messages_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4059,7 +4447,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{51}
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -4224,7 +4612,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4236,7 +4624,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[52]
+	mi := &file_messages_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4249,7 +4637,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{52}
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -4318,7 +4706,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4330,7 +4718,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[53]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4343,7 +4731,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{53}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -4468,7 +4856,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4480,7 +4868,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[54]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4493,7 +4881,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{54}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -4528,7 +4916,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4928,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[55]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4941,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{55}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -4619,7 +5007,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4631,7 +5019,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4644,7 +5032,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -4689,7 +5077,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4701,7 +5089,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4714,7 +5102,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -4752,7 +5140,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4764,7 +5152,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4777,7 +5165,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -4813,7 +5201,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4825,7 +5213,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4838,7 +5226,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -4904,7 +5292,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4916,7 +5304,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4929,7 +5317,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -5077,7 +5465,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5089,7 +5477,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5102,7 +5490,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -5185,7 +5573,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5197,7 +5585,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5210,7 +5598,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -5328,7 +5716,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5340,7 +5728,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5353,7 +5741,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -5404,7 +5792,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5416,7 +5804,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5429,7 +5817,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -5467,7 +5855,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5479,7 +5867,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5492,7 +5880,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -5526,7 +5914,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5538,7 +5926,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5551,7 +5939,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -5587,7 +5975,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5599,7 +5987,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5612,7 +6000,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SendResult) GetId() string {
@@ -5668,7 +6056,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5680,7 +6068,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5693,7 +6081,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -5725,7 +6113,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5737,7 +6125,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5750,7 +6138,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *WaitItem) GetId() string {
@@ -5784,7 +6172,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5796,7 +6184,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5809,7 +6197,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -5833,7 +6221,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5845,7 +6233,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5858,7 +6246,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -5906,7 +6294,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5918,7 +6306,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5931,7 +6319,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -6004,7 +6392,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6016,7 +6404,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6029,7 +6417,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -6072,7 +6460,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6472,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6485,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -6129,7 +6517,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6141,7 +6529,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6154,7 +6542,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -6198,7 +6586,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6210,7 +6598,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6223,7 +6611,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -6283,7 +6671,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6295,7 +6683,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6308,7 +6696,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Gate) GetSocket() string {
@@ -6386,7 +6774,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6398,7 +6786,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6411,7 +6799,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -6461,7 +6849,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6473,7 +6861,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6486,7 +6874,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -6522,7 +6910,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6534,7 +6922,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6547,7 +6935,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -6595,7 +6983,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6607,7 +6995,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6620,7 +7008,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -6651,7 +7039,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6663,7 +7051,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6676,7 +7064,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -6728,7 +7116,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6740,7 +7128,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6753,7 +7141,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -6796,7 +7184,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6808,7 +7196,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6821,7 +7209,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -6869,7 +7257,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6881,7 +7269,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6894,7 +7282,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -6918,7 +7306,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6930,7 +7318,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6943,7 +7331,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -6978,7 +7366,7 @@ type RetryCallsRequest struct {
 
 func (x *RetryCallsRequest) Reset() {
 	*x = RetryCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6990,7 +7378,7 @@ func (x *RetryCallsRequest) String() string {
 func (*RetryCallsRequest) ProtoMessage() {}
 
 func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7003,7 +7391,7 @@ func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsRequest.ProtoReflect.Descriptor instead.
 func (*RetryCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RetryCallsRequest) GetIds() []string {
@@ -7039,7 +7427,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7051,7 +7439,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7064,7 +7452,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *EraseRequest) GetIds() []string {
@@ -7114,7 +7502,7 @@ type ListErasuresRequest struct {
 
 func (x *ListErasuresRequest) Reset() {
 	*x = ListErasuresRequest{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7126,7 +7514,7 @@ func (x *ListErasuresRequest) String() string {
 func (*ListErasuresRequest) ProtoMessage() {}
 
 func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7139,7 +7527,7 @@ func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresRequest.ProtoReflect.Descriptor instead.
 func (*ListErasuresRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ListErasuresRequest) GetRows() int32 {
@@ -7167,7 +7555,7 @@ type ListErasuresResponse struct {
 
 func (x *ListErasuresResponse) Reset() {
 	*x = ListErasuresResponse{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7179,7 +7567,7 @@ func (x *ListErasuresResponse) String() string {
 func (*ListErasuresResponse) ProtoMessage() {}
 
 func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7192,7 +7580,7 @@ func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresResponse.ProtoReflect.Descriptor instead.
 func (*ListErasuresResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ListErasuresResponse) GetErasures() []*Erasure {
@@ -7249,7 +7637,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7261,7 +7649,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7274,7 +7662,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Erasure) GetId() uint64 {
@@ -7399,7 +7787,7 @@ type RetryCallsResponse struct {
 
 func (x *RetryCallsResponse) Reset() {
 	*x = RetryCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7411,7 +7799,7 @@ func (x *RetryCallsResponse) String() string {
 func (*RetryCallsResponse) ProtoMessage() {}
 
 func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7424,7 +7812,7 @@ func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
 func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
@@ -7448,7 +7836,7 @@ type RetriedCall struct {
 
 func (x *RetriedCall) Reset() {
 	*x = RetriedCall{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7460,7 +7848,7 @@ func (x *RetriedCall) String() string {
 func (*RetriedCall) ProtoMessage() {}
 
 func (x *RetriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7473,7 +7861,7 @@ func (x *RetriedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
 func (*RetriedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RetriedCall) GetId() string {
@@ -7634,7 +8022,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7646,7 +8034,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7659,7 +8047,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *CallInfo) GetId() string {
@@ -8101,7 +8489,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8113,7 +8501,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8126,7 +8514,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -8175,7 +8563,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8187,7 +8575,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8200,7 +8588,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -8238,7 +8626,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8250,7 +8638,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8263,7 +8651,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -8310,7 +8698,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8322,7 +8710,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8335,7 +8723,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -8356,7 +8744,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8368,7 +8756,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8381,7 +8769,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -8414,7 +8802,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8426,7 +8814,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8439,7 +8827,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -8480,7 +8868,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8492,7 +8880,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8505,7 +8893,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -8527,7 +8915,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8539,7 +8927,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8552,7 +8940,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -8583,7 +8971,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8595,7 +8983,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8608,7 +8996,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -8642,7 +9030,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8654,7 +9042,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8667,7 +9055,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -8694,7 +9082,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8706,7 +9094,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8719,7 +9107,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Redriven) GetId() string {
@@ -8760,7 +9148,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8772,7 +9160,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8785,7 +9173,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -8805,7 +9193,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8817,7 +9205,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8830,7 +9218,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -8895,7 +9283,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8907,7 +9295,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8920,7 +9308,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -9091,7 +9479,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9103,7 +9491,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9116,7 +9504,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Sight) GetOwner() string {
@@ -9175,7 +9563,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9187,7 +9575,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9200,7 +9588,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -9280,7 +9668,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9292,7 +9680,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9305,7 +9693,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -9410,7 +9798,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9422,7 +9810,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9435,7 +9823,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -9487,7 +9875,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9499,7 +9887,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9512,7 +9900,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -9563,7 +9951,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9575,7 +9963,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9588,7 +9976,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -9610,7 +9998,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9622,7 +10010,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9635,7 +10023,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -9661,7 +10049,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9673,7 +10061,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9686,7 +10074,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -9727,7 +10115,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9739,7 +10127,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9752,7 +10140,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -9841,7 +10229,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9853,7 +10241,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9866,7 +10254,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -9913,7 +10301,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9925,7 +10313,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9938,7 +10326,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -10011,7 +10399,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10023,7 +10411,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10036,7 +10424,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -10172,7 +10560,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10184,7 +10572,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10197,7 +10585,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -10281,7 +10669,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10293,7 +10681,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10306,7 +10694,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -10359,7 +10747,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10371,7 +10759,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10384,7 +10772,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -10436,7 +10824,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10448,7 +10836,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10461,7 +10849,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -10514,7 +10902,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10526,7 +10914,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10539,7 +10927,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -10571,7 +10959,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10583,7 +10971,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10596,7 +10984,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -10649,7 +11037,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10661,7 +11049,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10674,7 +11062,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Project) GetFile() string {
@@ -10739,7 +11127,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10751,7 +11139,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10764,7 +11152,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -10822,7 +11210,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10834,7 +11222,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10847,7 +11235,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -10893,7 +11281,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10905,7 +11293,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10918,7 +11306,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -11005,7 +11393,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11017,7 +11405,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11030,7 +11418,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -11066,7 +11454,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11078,7 +11466,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11091,7 +11479,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -11127,7 +11515,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11139,7 +11527,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11152,7 +11540,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -11202,7 +11590,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11214,7 +11602,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11227,7 +11615,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -11293,7 +11681,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11305,7 +11693,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11318,7 +11706,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -11500,7 +11888,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11512,7 +11900,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11525,7 +11913,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -11633,7 +12021,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11645,7 +12033,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11658,7 +12046,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -11726,7 +12114,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11738,7 +12126,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11751,7 +12139,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -11901,7 +12289,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11913,7 +12301,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11926,7 +12314,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -11997,7 +12385,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12009,7 +12397,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12022,7 +12410,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -12068,7 +12456,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12080,7 +12468,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12093,7 +12481,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 type NetworkInfo struct {
@@ -12144,7 +12532,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12156,7 +12544,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12169,7 +12557,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -12346,7 +12734,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12358,7 +12746,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12371,7 +12759,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -12420,7 +12808,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12432,7 +12820,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12445,7 +12833,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -12519,7 +12907,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12531,7 +12919,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12544,7 +12932,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -12662,7 +13050,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12674,7 +13062,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12687,7 +13075,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -12742,7 +13130,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12754,7 +13142,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12767,7 +13155,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Explanation) GetId() string {
@@ -12906,7 +13294,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12918,7 +13306,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12931,7 +13319,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -12993,7 +13381,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13005,7 +13393,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13018,7 +13406,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Notice) GetChannel() string {
@@ -13131,7 +13519,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13143,7 +13531,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13156,7 +13544,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -13183,7 +13571,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13195,7 +13583,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13208,7 +13596,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -13237,7 +13625,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13249,7 +13637,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13262,7 +13650,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -13308,7 +13696,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13320,7 +13708,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13333,7 +13721,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -13392,7 +13780,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13404,7 +13792,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13417,7 +13805,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -13460,7 +13848,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13472,7 +13860,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13485,7 +13873,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -13545,7 +13933,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13557,7 +13945,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13570,7 +13958,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -13607,7 +13995,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13619,7 +14007,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13632,7 +14020,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -13659,7 +14047,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13671,7 +14059,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13684,7 +14072,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -13711,7 +14099,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13723,7 +14111,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13736,7 +14124,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -13754,7 +14142,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13766,7 +14154,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13779,7 +14167,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 type ResumeRequest struct {
@@ -13790,7 +14178,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13802,7 +14190,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13815,7 +14203,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 type FinishUpgradeRequest struct {
@@ -13826,7 +14214,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13838,7 +14226,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13851,7 +14239,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 type LoginRequest struct {
@@ -13874,7 +14262,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13886,7 +14274,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13899,7 +14287,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -13952,7 +14340,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13964,7 +14352,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13977,7 +14365,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -13993,7 +14381,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14005,7 +14393,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14018,7 +14406,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -14048,7 +14436,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14060,7 +14448,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14073,7 +14461,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -14107,7 +14495,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14119,7 +14507,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14132,7 +14520,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Credential) GetToken() string {
@@ -14171,7 +14559,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14183,7 +14571,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14196,7 +14584,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 type Identity struct {
@@ -14223,7 +14611,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14235,7 +14623,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14248,7 +14636,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Identity) GetUser() string {
@@ -14321,7 +14709,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14333,7 +14721,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14346,7 +14734,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -14382,7 +14770,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14394,7 +14782,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14407,7 +14795,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -14454,7 +14842,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14466,7 +14854,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14479,7 +14867,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -14547,7 +14935,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14559,7 +14947,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14572,7 +14960,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -14636,7 +15024,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14648,7 +15036,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14661,7 +15049,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -14689,7 +15077,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14701,7 +15089,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14714,7 +15102,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -14743,7 +15131,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14755,7 +15143,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14768,7 +15156,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -14793,7 +15181,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14805,7 +15193,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14818,7 +15206,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -14843,7 +15231,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14855,7 +15243,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14868,7 +15256,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -14928,7 +15316,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14940,7 +15328,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14953,7 +15341,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -14997,7 +15385,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15009,7 +15397,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15022,7 +15410,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -15059,7 +15447,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15071,7 +15459,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15084,7 +15472,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -15140,7 +15528,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15152,7 +15540,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15165,7 +15553,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -15190,7 +15578,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15202,7 +15590,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15215,7 +15603,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 type RotateResponse struct {
@@ -15230,7 +15618,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15242,7 +15630,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15255,7 +15643,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -15282,7 +15670,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15294,7 +15682,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15307,7 +15695,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -15329,7 +15717,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15341,7 +15729,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15354,7 +15742,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -15383,7 +15771,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15395,7 +15783,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15408,7 +15796,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -15434,7 +15822,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15446,7 +15834,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15459,7 +15847,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -15481,7 +15869,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15493,7 +15881,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15506,7 +15894,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -15533,7 +15921,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15545,7 +15933,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15558,7 +15946,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -15590,7 +15978,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15602,7 +15990,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15615,7 +16003,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -15703,7 +16091,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15715,7 +16103,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15728,7 +16116,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -15863,7 +16251,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15875,7 +16263,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15888,7 +16276,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -15922,7 +16310,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15934,7 +16322,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15947,7 +16335,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -15986,7 +16374,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15998,7 +16386,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16011,7 +16399,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -16033,7 +16421,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16045,7 +16433,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16058,7 +16446,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -16118,7 +16506,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16130,7 +16518,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16143,7 +16531,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -16209,7 +16597,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16221,7 +16609,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16234,7 +16622,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -16271,7 +16659,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16283,7 +16671,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16296,7 +16684,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -16334,7 +16722,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16346,7 +16734,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16359,7 +16747,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -16410,7 +16798,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16422,7 +16810,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16435,7 +16823,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -16513,7 +16901,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16525,7 +16913,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16538,7 +16926,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -16606,7 +16994,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16618,7 +17006,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16631,7 +17019,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -16704,7 +17092,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16716,7 +17104,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16729,7 +17117,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -16765,7 +17153,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16777,7 +17165,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16790,7 +17178,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -16821,7 +17209,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16833,7 +17221,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16846,7 +17234,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -16878,7 +17266,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16890,7 +17278,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16903,7 +17291,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 type DescribeResponse struct {
@@ -16915,7 +17303,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16927,7 +17315,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16940,7 +17328,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -16962,7 +17350,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16974,7 +17362,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16987,7 +17375,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *TableInfo) GetName() string {
@@ -17026,7 +17414,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17038,7 +17426,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17051,7 +17439,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -17092,7 +17480,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17104,7 +17492,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17117,7 +17505,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -17140,7 +17528,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17152,7 +17540,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17165,7 +17553,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -17203,7 +17591,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17215,7 +17603,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17228,7 +17616,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -17274,7 +17662,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17286,7 +17674,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17299,7 +17687,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -17366,7 +17754,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17378,7 +17766,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17391,7 +17779,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 type ListFlowsResponse struct {
@@ -17405,7 +17793,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17417,7 +17805,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17430,7 +17818,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -17465,7 +17853,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17477,7 +17865,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17490,7 +17878,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -17541,7 +17929,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17553,7 +17941,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17566,7 +17954,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -17593,7 +17981,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17605,7 +17993,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17618,7 +18006,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -17638,7 +18026,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17650,7 +18038,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17663,7 +18051,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -17686,7 +18074,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17698,7 +18086,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17711,7 +18099,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Commit) GetHash() string {
@@ -17759,7 +18147,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17771,7 +18159,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17784,7 +18172,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -17825,7 +18213,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17837,7 +18225,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17850,7 +18238,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -17876,7 +18264,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17888,7 +18276,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17901,7 +18289,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -17942,7 +18330,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17954,7 +18342,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17967,7 +18355,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -17985,7 +18373,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17997,7 +18385,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18010,7 +18398,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 type ListRepositoriesResponse struct {
@@ -18023,7 +18411,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18035,7 +18423,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18048,7 +18436,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -18068,7 +18456,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18080,7 +18468,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18093,7 +18481,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -18111,7 +18499,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18123,7 +18511,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18136,7 +18524,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 type ListVersionsRequest struct {
@@ -18150,7 +18538,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18162,7 +18550,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18175,7 +18563,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -18202,7 +18590,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18214,7 +18602,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18227,7 +18615,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -18248,7 +18636,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18260,7 +18648,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18273,7 +18661,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -18304,7 +18692,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18316,7 +18704,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18329,7 +18717,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -18363,7 +18751,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18375,7 +18763,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18388,7 +18776,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -18408,7 +18796,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18420,7 +18808,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18433,7 +18821,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -18460,7 +18848,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18472,7 +18860,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18485,7 +18873,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -18526,7 +18914,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18538,7 +18926,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18551,7 +18939,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -18645,7 +19033,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18657,7 +19045,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18670,7 +19058,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *BlobShare) GetName() string {
@@ -18956,11 +19344,43 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\bR\x05state\x12\x1b\n" +
-	"\tactor_ids\x18\x05 \x03(\tR\bactorIds\"~\n" +
+	"\tactor_ids\x18\x05 \x03(\tR\bactorIds\"\xac\x01\n" +
 	"\x12ListActorsResponse\x12*\n" +
 	"\x06actors\x18\x01 \x03(\v2\x12.flow.v1.ActorInfoR\x06actors\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x14\n" +
-	"\x05total\x18\x03 \x01(\x03R\x05total\"B\n" +
+	"\x05total\x18\x03 \x01(\x03R\x05total\x12,\n" +
+	"\aindexes\x18\x04 \x03(\v2\x12.flow.v1.IndexInfoR\aindexes\"\xbe\x01\n" +
+	"\tIndexInfo\x12\x1c\n" +
+	"\tattribute\x18\x01 \x01(\tR\tattribute\x12\x16\n" +
+	"\x06unique\x18\x02 \x01(\bR\x06unique\x12#\n" +
+	"\rdefault_value\x18\x03 \x01(\tR\fdefaultValue\x12\x1a\n" +
+	"\bbuilding\x18\x04 \x01(\bR\bbuilding\x12\x1a\n" +
+	"\bprogress\x18\x05 \x01(\x03R\bprogress\x12\x1e\n" +
+	"\n" +
+	"undeclared\x18\x06 \x01(\bR\n" +
+	"undeclared\"\xb5\x01\n" +
+	"\vActorFilter\x12\x1c\n" +
+	"\tattribute\x18\x01 \x01(\tR\tattribute\x12\x16\n" +
+	"\x06equals\x18\x02 \x01(\tR\x06equals\x12\x14\n" +
+	"\x05start\x18\x03 \x01(\tR\x05start\x12\x12\n" +
+	"\x04stop\x18\x04 \x01(\tR\x04stop\x12#\n" +
+	"\rexclude_start\x18\x05 \x01(\bR\fexcludeStart\x12!\n" +
+	"\finclude_stop\x18\x06 \x01(\bR\vincludeStop\"\xd8\x01\n" +
+	"\x11FindActorsRequest\x12\x14\n" +
+	"\x05class\x18\x01 \x01(\tR\x05class\x12*\n" +
+	"\x05where\x18\x02 \x01(\v2\x14.flow.v1.ActorFilterR\x05where\x12\x12\n" +
+	"\x04rows\x18\x03 \x01(\x05R\x04rows\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\tR\tpageToken\x12\x14\n" +
+	"\x05state\x18\x05 \x01(\bR\x05state\x12\x18\n" +
+	"\areverse\x18\x06 \x01(\bR\areverse\x12\x1e\n" +
+	"\n" +
+	"duplicates\x18\a \x01(\bR\n" +
+	"duplicates\"3\n" +
+	"\x13PruneIndexesRequest\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"0\n" +
+	"\x14PruneIndexesResponse\x12\x18\n" +
+	"\adropped\x18\x01 \x03(\tR\adropped\"B\n" +
 	"\x0fGetActorRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\"j\n" +
@@ -18995,7 +19415,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\"\n" +
 	"\n" +
 	"expect_tag\x18\x03 \x01(\tH\x00R\texpectTag\x88\x01\x01B\r\n" +
-	"\v_expect_tag\"\xc5\x02\n" +
+	"\v_expect_tag\"\xe6\x02\n" +
 	"\tActorInfo\x12\x19\n" +
 	"\bactor_id\x18\x01 \x01(\tR\aactorId\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -19008,7 +19428,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\amailbox\x18\t \x01(\v2\x10.flow.v1.MailboxR\amailbox\x123\n" +
 	"\treminders\x18\n" +
 	" \x03(\v2\x15.flow.v1.ReminderInfoR\treminders\x12$\n" +
-	"\x04maps\x18\v \x03(\v2\x10.flow.v1.MapInfoR\x04maps\"b\n" +
+	"\x04maps\x18\v \x03(\v2\x10.flow.v1.MapInfoR\x04maps\x12\x1f\n" +
+	"\vindex_value\x18\f \x01(\tR\n" +
+	"indexValue\"b\n" +
 	"\fReminderInfo\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x10\n" +
@@ -20319,9 +20741,11 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aConvert\x12\x17.flow.v1.ConvertRequest\x1a\x18.flow.v1.ConvertResponse2\x8d\x01\n" +
 	"\tMailboxes\x12E\n" +
 	"\x04List\x12\x1d.flow.v1.ListMailboxesRequest\x1a\x1e.flow.v1.ListMailboxesResponse\x129\n" +
-	"\x06Update\x12\x1d.flow.v1.UpdateMailboxRequest\x1a\x10.flow.v1.Mailbox2\xe6\x02\n" +
+	"\x06Update\x12\x1d.flow.v1.UpdateMailboxRequest\x1a\x10.flow.v1.Mailbox2\xf4\x03\n" +
 	"\x06Actors\x12?\n" +
-	"\x04List\x12\x1a.flow.v1.ListActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x123\n" +
+	"\x04List\x12\x1a.flow.v1.ListActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x12?\n" +
+	"\x04Find\x12\x1a.flow.v1.FindActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x12K\n" +
+	"\fPruneIndexes\x12\x1c.flow.v1.PruneIndexesRequest\x1a\x1d.flow.v1.PruneIndexesResponse\x123\n" +
 	"\x03Get\x12\x18.flow.v1.GetActorRequest\x1a\x12.flow.v1.ActorInfo\x124\n" +
 	"\aReadMap\x12\x17.flow.v1.ReadMapRequest\x1a\x10.flow.v1.MapPage\x12@\n" +
 	"\x05Watch\x12\x1a.flow.v1.WatchActorRequest\x1a\x1b.flow.v1.WatchActorResponse\x123\n" +
@@ -20364,7 +20788,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 251)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 256)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -20405,265 +20829,270 @@ var file_messages_api_proto_goTypes = []any{
 	(*UpdateMailboxRequest)(nil),        // 36: flow.v1.UpdateMailboxRequest
 	(*ListActorsRequest)(nil),           // 37: flow.v1.ListActorsRequest
 	(*ListActorsResponse)(nil),          // 38: flow.v1.ListActorsResponse
-	(*GetActorRequest)(nil),             // 39: flow.v1.GetActorRequest
-	(*ReadMapRequest)(nil),              // 40: flow.v1.ReadMapRequest
-	(*WatchActorRequest)(nil),           // 41: flow.v1.WatchActorRequest
-	(*WatchActorResponse)(nil),          // 42: flow.v1.WatchActorResponse
-	(*Notification)(nil),                // 43: flow.v1.Notification
-	(*SetActorRequest)(nil),             // 44: flow.v1.SetActorRequest
-	(*DeleteActorRequest)(nil),          // 45: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                   // 46: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),                // 47: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),           // 48: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),              // 49: flow.v1.UpgradeRequest
-	(*RewindRequest)(nil),               // 50: flow.v1.RewindRequest
-	(*RewindResponse)(nil),              // 51: flow.v1.RewindResponse
-	(*Journal)(nil),                     // 52: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 53: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 54: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 55: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 56: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 57: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 58: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 59: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 60: flow.v1.Position
-	(*RunRequest)(nil),                  // 61: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 62: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 63: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 64: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 65: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 66: flow.v1.SendItem
-	(*SendResponse)(nil),                // 67: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 68: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 69: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 70: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 71: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 72: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 73: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 74: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 75: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 76: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 77: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 78: flow.v1.Gate
-	(*GateInput)(nil),                   // 79: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 80: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 81: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 82: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 83: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 84: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 85: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 86: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 87: flow.v1.CancelledCall
-	(*RetryCallsRequest)(nil),           // 88: flow.v1.RetryCallsRequest
-	(*EraseRequest)(nil),                // 89: flow.v1.EraseRequest
-	(*ListErasuresRequest)(nil),         // 90: flow.v1.ListErasuresRequest
-	(*ListErasuresResponse)(nil),        // 91: flow.v1.ListErasuresResponse
-	(*Erasure)(nil),                     // 92: flow.v1.Erasure
-	(*RetryCallsResponse)(nil),          // 93: flow.v1.RetryCallsResponse
-	(*RetriedCall)(nil),                 // 94: flow.v1.RetriedCall
-	(*CallInfo)(nil),                    // 95: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 96: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 97: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 98: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 99: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 100: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 101: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 102: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 103: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 104: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 105: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 106: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 107: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 108: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 109: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 110: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 111: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 112: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 113: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 114: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 115: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 116: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 117: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 118: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 119: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 120: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 121: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 122: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 123: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 124: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 125: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 126: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 127: flow.v1.InspectResponse
-	(*Project)(nil),                     // 128: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 129: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 130: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 131: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 132: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 133: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 134: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 135: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 136: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 137: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 138: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 139: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 140: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 141: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 142: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 143: flow.v1.NetworkInfo
-	(*ForeignServer)(nil),               // 144: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 145: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 146: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 147: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 148: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 149: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 150: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 151: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 152: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 153: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 154: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 155: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 156: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 157: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 158: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 159: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 160: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 161: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 162: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 163: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 164: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 165: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 166: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 167: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 168: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 169: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 170: flow.v1.Identity
-	(*CanRequest)(nil),                  // 171: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 172: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 173: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 174: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 175: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 176: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 177: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 178: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 179: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 180: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 181: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 182: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 183: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 184: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 185: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 186: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 187: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 188: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 189: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 190: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 191: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 192: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 193: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 194: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 195: flow.v1.History
-	(*GetRatesRequest)(nil),             // 196: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 197: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 198: flow.v1.Minute
-	(*ExportRequest)(nil),               // 199: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 200: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 201: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 202: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 203: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 204: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 205: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 206: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 207: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 208: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 209: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 210: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 211: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 212: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 213: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 214: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 215: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 216: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 217: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 218: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 219: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 220: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 221: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 222: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 223: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 224: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 225: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 226: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 227: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 228: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 229: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 230: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 231: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 232: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 233: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 234: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 235: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 236: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 237: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 238: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 239: flow.v1.BlobShare
-	nil,                                 // 240: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 241: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 242: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 243: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 244: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 245: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 246: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 247: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 248: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 249: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 250: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 251: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 252: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 253: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 254: flow.v1.RewindPlan
-	(*Turn)(nil),                        // 255: flow.v1.Turn
-	(*TurnInput)(nil),                   // 256: flow.v1.TurnInput
-	(*Code)(nil),                        // 257: flow.v1.Code
-	(FunctionKind)(0),                   // 258: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 259: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 260: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 261: flow.v1.Arrival
-	(*Failure)(nil),                     // 262: flow.v1.Failure
-	(*Event)(nil),                       // 263: flow.v1.Event
-	(*Arguments)(nil),                   // 264: flow.v1.Arguments
-	(*Awaited)(nil),                     // 265: flow.v1.Awaited
-	(*Progress)(nil),                    // 266: flow.v1.Progress
-	(*Object)(nil),                      // 267: flow.v1.Object
-	(Kind)(0),                           // 268: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 269: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 270: flow.v1.Processor
-	(*Function)(nil),                    // 271: flow.v1.Function
-	(*Point)(nil),                       // 272: flow.v1.Point
-	(*BackupStatus)(nil),                // 273: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 274: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 275: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 276: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 277: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 278: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 279: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 280: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 281: flow.v1.MapPage
+	(*IndexInfo)(nil),                   // 39: flow.v1.IndexInfo
+	(*ActorFilter)(nil),                 // 40: flow.v1.ActorFilter
+	(*FindActorsRequest)(nil),           // 41: flow.v1.FindActorsRequest
+	(*PruneIndexesRequest)(nil),         // 42: flow.v1.PruneIndexesRequest
+	(*PruneIndexesResponse)(nil),        // 43: flow.v1.PruneIndexesResponse
+	(*GetActorRequest)(nil),             // 44: flow.v1.GetActorRequest
+	(*ReadMapRequest)(nil),              // 45: flow.v1.ReadMapRequest
+	(*WatchActorRequest)(nil),           // 46: flow.v1.WatchActorRequest
+	(*WatchActorResponse)(nil),          // 47: flow.v1.WatchActorResponse
+	(*Notification)(nil),                // 48: flow.v1.Notification
+	(*SetActorRequest)(nil),             // 49: flow.v1.SetActorRequest
+	(*DeleteActorRequest)(nil),          // 50: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 51: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 52: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 53: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 54: flow.v1.UpgradeRequest
+	(*RewindRequest)(nil),               // 55: flow.v1.RewindRequest
+	(*RewindResponse)(nil),              // 56: flow.v1.RewindResponse
+	(*Journal)(nil),                     // 57: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 58: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 59: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 60: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 61: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 62: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 63: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 64: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 65: flow.v1.Position
+	(*RunRequest)(nil),                  // 66: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 67: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 68: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 69: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 70: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 71: flow.v1.SendItem
+	(*SendResponse)(nil),                // 72: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 73: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 74: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 75: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 76: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 77: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 78: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 79: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 80: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 81: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 82: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 83: flow.v1.Gate
+	(*GateInput)(nil),                   // 84: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 85: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 86: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 87: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 88: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 89: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 90: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 91: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 92: flow.v1.CancelledCall
+	(*RetryCallsRequest)(nil),           // 93: flow.v1.RetryCallsRequest
+	(*EraseRequest)(nil),                // 94: flow.v1.EraseRequest
+	(*ListErasuresRequest)(nil),         // 95: flow.v1.ListErasuresRequest
+	(*ListErasuresResponse)(nil),        // 96: flow.v1.ListErasuresResponse
+	(*Erasure)(nil),                     // 97: flow.v1.Erasure
+	(*RetryCallsResponse)(nil),          // 98: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 99: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 100: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 101: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 102: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 103: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 104: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 105: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 106: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 107: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 108: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 109: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 110: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 111: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 112: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 113: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 114: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 115: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 116: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 117: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 118: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 119: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 120: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 121: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 122: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 123: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 124: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 125: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 126: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 127: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 128: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 129: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 130: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 131: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 132: flow.v1.InspectResponse
+	(*Project)(nil),                     // 133: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 134: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 135: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 136: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 137: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 138: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 139: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 140: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 141: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 142: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 143: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 144: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 145: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 146: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 147: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 148: flow.v1.NetworkInfo
+	(*ForeignServer)(nil),               // 149: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 150: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 151: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 152: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 153: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 154: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 155: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 156: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 157: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 158: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 159: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 160: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 161: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 162: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 163: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 164: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 165: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 166: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 167: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 168: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 169: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 170: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 171: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 172: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 173: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 174: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 175: flow.v1.Identity
+	(*CanRequest)(nil),                  // 176: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 177: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 178: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 179: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 180: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 181: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 182: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 183: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 184: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 185: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 186: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 187: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 188: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 189: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 190: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 191: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 192: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 193: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 194: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 195: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 196: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 197: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 198: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 199: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 200: flow.v1.History
+	(*GetRatesRequest)(nil),             // 201: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 202: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 203: flow.v1.Minute
+	(*ExportRequest)(nil),               // 204: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 205: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 206: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 207: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 208: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 209: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 210: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 211: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 212: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 213: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 214: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 215: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 216: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 217: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 218: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 219: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 220: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 221: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 222: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 223: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 224: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 225: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 226: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 227: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 228: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 229: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 230: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 231: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 232: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 233: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 234: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 235: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 236: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 237: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 238: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 239: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 240: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 241: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 242: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 243: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 244: flow.v1.BlobShare
+	nil,                                 // 245: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 246: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 247: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 248: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 249: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 250: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 251: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 252: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 253: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 254: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 255: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 256: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 257: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 258: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 259: flow.v1.RewindPlan
+	(*Turn)(nil),                        // 260: flow.v1.Turn
+	(*TurnInput)(nil),                   // 261: flow.v1.TurnInput
+	(*Code)(nil),                        // 262: flow.v1.Code
+	(FunctionKind)(0),                   // 263: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 264: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 265: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 266: flow.v1.Arrival
+	(*Failure)(nil),                     // 267: flow.v1.Failure
+	(*Event)(nil),                       // 268: flow.v1.Event
+	(*Arguments)(nil),                   // 269: flow.v1.Arguments
+	(*Awaited)(nil),                     // 270: flow.v1.Awaited
+	(*Progress)(nil),                    // 271: flow.v1.Progress
+	(*Object)(nil),                      // 272: flow.v1.Object
+	(Kind)(0),                           // 273: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 274: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 275: flow.v1.Processor
+	(*Function)(nil),                    // 276: flow.v1.Function
+	(*Point)(nil),                       // 277: flow.v1.Point
+	(*BackupStatus)(nil),                // 278: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 279: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 280: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 281: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 282: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 283: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 284: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 285: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 286: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	240, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	241, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	242, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	95,  // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	245, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	246, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	247, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	100, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	243, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	248, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	60,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	65,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	23,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	244, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	245, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	246, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	249, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	250, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	251, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	26,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	27,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	27,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -20672,385 +21101,391 @@ var file_messages_api_proto_depIdxs = []int32{
 	31,  // 19: flow.v1.HealthReport.sockets:type_name -> flow.v1.SocketHealth
 	32,  // 20: flow.v1.HealthReport.warnings:type_name -> flow.v1.SocketWarning
 	35,  // 21: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	46,  // 22: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
-	252, // 23: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	43,  // 24: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	35,  // 25: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	47,  // 26: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	253, // 27: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	254, // 28: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
-	52,  // 29: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	95,  // 30: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	255, // 31: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	256, // 32: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	256, // 33: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	254, // 34: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	95,  // 35: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	257, // 36: flow.v1.Recording.code:type_name -> flow.v1.Code
-	255, // 37: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	255, // 38: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	257, // 39: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	57,  // 40: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	258, // 41: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	247, // 42: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	259, // 43: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	60,  // 44: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	259, // 45: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	60,  // 46: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	66,  // 47: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	61,  // 48: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	63,  // 49: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	68,  // 50: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	260, // 51: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	60,  // 52: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	70,  // 53: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	72,  // 54: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	95,  // 55: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	260, // 56: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	75,  // 57: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	60,  // 58: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	61,  // 59: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	76,  // 60: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	95,  // 61: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	260, // 62: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	77,  // 63: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	79,  // 64: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	261, // 65: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	95,  // 66: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	60,  // 67: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	87,  // 68: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	260, // 69: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	92,  // 70: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 71: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	94,  // 72: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	260, // 73: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	262, // 74: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	263, // 75: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	264, // 76: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	60,  // 77: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	265, // 78: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	266, // 79: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	258, // 80: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	259, // 81: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	98,  // 82: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	95,  // 83: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	248, // 84: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	103, // 85: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	260, // 86: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	106, // 87: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	260, // 88: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	60,  // 89: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	110, // 90: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	95,  // 91: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	60,  // 92: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	113, // 93: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	61,  // 94: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	95,  // 95: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	95,  // 96: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	267, // 97: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	268, // 98: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	267, // 99: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	268, // 100: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	268, // 101: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	60,  // 102: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	267, // 103: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	60,  // 104: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	267, // 105: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	267, // 106: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	78,  // 107: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	269, // 108: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	122, // 109: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	268, // 110: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	60,  // 111: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	267, // 112: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	60,  // 113: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	270, // 114: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	271, // 115: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	128, // 116: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	136, // 117: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	249, // 118: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	139, // 119: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	141, // 120: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	140, // 121: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	148, // 122: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	79,  // 123: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	272, // 124: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	267, // 125: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	146, // 126: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	273, // 127: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	274, // 128: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	144, // 129: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	145, // 130: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	275, // 131: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	95,  // 132: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	153, // 133: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	154, // 134: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	157, // 135: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	157, // 136: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	95,  // 137: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	154, // 138: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	60,  // 139: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	180, // 140: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	181, // 141: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	181, // 142: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	268, // 143: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	276, // 144: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	192, // 145: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	193, // 146: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	250, // 147: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	198, // 148: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	212, // 149: flow.v1.History.rates:type_name -> flow.v1.Rates
-	201, // 150: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	60,  // 151: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	268, // 152: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	201, // 153: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	204, // 154: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	60,  // 155: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	268, // 156: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	205, // 157: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	210, // 158: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	211, // 159: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	251, // 160: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	215, // 161: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	218, // 162: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	277, // 163: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	222, // 164: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	278, // 165: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	279, // 166: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	280, // 167: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	234, // 168: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	236, // 169: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	272, // 170: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	239, // 171: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	239, // 172: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	239, // 173: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	61,  // 174: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	61,  // 175: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	63,  // 176: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	65,  // 177: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	69,  // 178: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	73,  // 179: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	76,  // 180: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	80,  // 181: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	81,  // 182: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	83,  // 183: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	109, // 184: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	112, // 185: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	115, // 186: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	84,  // 187: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	85,  // 188: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	88,  // 189: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	96,  // 190: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	213, // 191: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	99,  // 192: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	100, // 193: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	101, // 194: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	104, // 195: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	107, // 196: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	89,  // 197: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	90,  // 198: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	147, // 199: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	149, // 200: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	151, // 201: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	155, // 202: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 203: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	117, // 204: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	118, // 205: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	119, // 206: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	120, // 207: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	123, // 208: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	120, // 209: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	125, // 210: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	126, // 211: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	129, // 212: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	131, // 213: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	132, // 214: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	133, // 215: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	134, // 216: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	137, // 217: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	142, // 218: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	190, // 219: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	194, // 220: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	196, // 221: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	216, // 222: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	219, // 223: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	220, // 224: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	231, // 225: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	223, // 226: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	225, // 227: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	227, // 228: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	229, // 229: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	233, // 230: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	237, // 231: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	158, // 232: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	160, // 233: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	161, // 234: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	162, // 235: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	163, // 236: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	164, // 237: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	165, // 238: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	167, // 239: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	169, // 240: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	171, // 241: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	173, // 242: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	174, // 243: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	176, // 244: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	186, // 245: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	188, // 246: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	182, // 247: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	184, // 248: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	178, // 249: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 250: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 251: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 252: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 253: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 254: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 255: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 256: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 257: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	61,  // 258: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 259: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 260: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 261: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	33,  // 262: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	36,  // 263: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	37,  // 264: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	39,  // 265: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	40,  // 266: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	41,  // 267: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	44,  // 268: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	45,  // 269: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	48,  // 270: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	49,  // 271: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	50,  // 272: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	53,  // 273: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	55,  // 274: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	58,  // 275: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	24,  // 276: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 277: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	29,  // 278: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 279: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	206, // 280: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	208, // 281: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	199, // 282: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	202, // 283: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	202, // 284: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	95,  // 285: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	62,  // 286: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	64,  // 287: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	67,  // 288: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	71,  // 289: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	74,  // 290: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	77,  // 291: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	95,  // 292: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	82,  // 293: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	95,  // 294: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	111, // 295: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	114, // 296: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	116, // 297: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	95,  // 298: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	86,  // 299: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	93,  // 300: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	97,  // 301: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	214, // 302: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	98,  // 303: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	98,  // 304: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	102, // 305: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	105, // 306: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	108, // 307: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	92,  // 308: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	91,  // 309: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	148, // 310: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	150, // 311: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	152, // 312: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	156, // 313: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 314: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	121, // 315: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	121, // 316: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	121, // 317: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	121, // 318: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	124, // 319: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	121, // 320: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	121, // 321: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	127, // 322: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	130, // 323: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	136, // 324: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	136, // 325: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	136, // 326: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	135, // 327: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	138, // 328: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	143, // 329: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	191, // 330: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	195, // 331: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	197, // 332: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	217, // 333: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	121, // 334: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	221, // 335: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	232, // 336: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	224, // 337: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	226, // 338: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	228, // 339: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	230, // 340: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	136, // 341: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	238, // 342: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	159, // 343: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	121, // 344: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	121, // 345: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	121, // 346: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	121, // 347: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	168, // 348: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	166, // 349: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	168, // 350: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	170, // 351: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	172, // 352: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	168, // 353: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	175, // 354: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	177, // 355: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	187, // 356: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	189, // 357: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	183, // 358: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	185, // 359: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	179, // 360: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	62,  // 361: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	95,  // 362: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	95,  // 363: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	95,  // 364: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	62,  // 365: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 366: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 367: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 368: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 369: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 370: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 371: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 372: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	34,  // 373: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	35,  // 374: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	38,  // 375: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	46,  // 376: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	281, // 377: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	42,  // 378: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	46,  // 379: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	46,  // 380: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	52,  // 381: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	52,  // 382: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	51,  // 383: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	54,  // 384: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	56,  // 385: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	59,  // 386: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	25,  // 387: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	25,  // 388: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	30,  // 389: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 390: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	207, // 391: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	209, // 392: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	200, // 393: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	203, // 394: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	203, // 395: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	285, // [285:396] is the sub-list for method output_type
-	174, // [174:285] is the sub-list for method input_type
-	174, // [174:174] is the sub-list for extension type_name
-	174, // [174:174] is the sub-list for extension extendee
-	0,   // [0:174] is the sub-list for field type_name
+	51,  // 22: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	39,  // 23: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
+	40,  // 24: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
+	257, // 25: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	48,  // 26: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	35,  // 27: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	52,  // 28: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	258, // 29: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	259, // 30: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	57,  // 31: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	100, // 32: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	260, // 33: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	261, // 34: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	261, // 35: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	259, // 36: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	100, // 37: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	262, // 38: flow.v1.Recording.code:type_name -> flow.v1.Code
+	260, // 39: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	260, // 40: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	262, // 41: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	62,  // 42: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	263, // 43: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	252, // 44: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	264, // 45: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	65,  // 46: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	264, // 47: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	65,  // 48: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	71,  // 49: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	66,  // 50: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	68,  // 51: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	73,  // 52: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	265, // 53: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	65,  // 54: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	75,  // 55: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	77,  // 56: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	100, // 57: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	265, // 58: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	80,  // 59: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	65,  // 60: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	66,  // 61: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	81,  // 62: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	100, // 63: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	265, // 64: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	82,  // 65: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	84,  // 66: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	266, // 67: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	100, // 68: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	65,  // 69: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	92,  // 70: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	265, // 71: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	97,  // 72: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 73: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	99,  // 74: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	265, // 75: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	267, // 76: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	268, // 77: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	269, // 78: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	65,  // 79: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	270, // 80: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	271, // 81: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	263, // 82: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	264, // 83: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	103, // 84: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	100, // 85: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	253, // 86: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	108, // 87: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	265, // 88: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	111, // 89: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	265, // 90: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	65,  // 91: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	115, // 92: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	100, // 93: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	65,  // 94: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	118, // 95: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	66,  // 96: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	100, // 97: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	100, // 98: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	272, // 99: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	273, // 100: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	272, // 101: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	273, // 102: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	273, // 103: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	65,  // 104: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	272, // 105: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	65,  // 106: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	272, // 107: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	272, // 108: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	83,  // 109: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	274, // 110: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	127, // 111: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	273, // 112: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	65,  // 113: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	272, // 114: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	65,  // 115: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	275, // 116: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	276, // 117: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	133, // 118: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	141, // 119: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	254, // 120: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	144, // 121: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	146, // 122: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	145, // 123: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	153, // 124: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	84,  // 125: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	277, // 126: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	272, // 127: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	151, // 128: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	278, // 129: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	279, // 130: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	149, // 131: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	150, // 132: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	280, // 133: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	100, // 134: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	158, // 135: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	159, // 136: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	162, // 137: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	162, // 138: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	100, // 139: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	159, // 140: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	65,  // 141: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	185, // 142: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	186, // 143: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	186, // 144: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	273, // 145: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	281, // 146: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	197, // 147: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	198, // 148: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	255, // 149: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	203, // 150: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	217, // 151: flow.v1.History.rates:type_name -> flow.v1.Rates
+	206, // 152: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	65,  // 153: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	273, // 154: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	206, // 155: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	209, // 156: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	65,  // 157: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	273, // 158: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	210, // 159: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	215, // 160: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	216, // 161: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	256, // 162: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	220, // 163: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	223, // 164: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	282, // 165: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	227, // 166: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	283, // 167: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	284, // 168: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	285, // 169: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	239, // 170: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	241, // 171: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	277, // 172: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	244, // 173: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	244, // 174: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	244, // 175: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	66,  // 176: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	66,  // 177: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	68,  // 178: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	70,  // 179: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	74,  // 180: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	78,  // 181: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	81,  // 182: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	85,  // 183: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	86,  // 184: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	88,  // 185: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	114, // 186: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	117, // 187: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	120, // 188: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	89,  // 189: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	90,  // 190: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	93,  // 191: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	101, // 192: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	218, // 193: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	104, // 194: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	105, // 195: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	106, // 196: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	109, // 197: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	112, // 198: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	94,  // 199: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	95,  // 200: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	152, // 201: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	154, // 202: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	156, // 203: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	160, // 204: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 205: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	122, // 206: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	123, // 207: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	124, // 208: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	125, // 209: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	128, // 210: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	125, // 211: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	130, // 212: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	131, // 213: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	134, // 214: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	136, // 215: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	137, // 216: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	138, // 217: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	139, // 218: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	142, // 219: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	147, // 220: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	195, // 221: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	199, // 222: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	201, // 223: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	221, // 224: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	224, // 225: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	225, // 226: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	236, // 227: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	228, // 228: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	230, // 229: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	232, // 230: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	234, // 231: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	238, // 232: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	242, // 233: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	163, // 234: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	165, // 235: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	166, // 236: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	167, // 237: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	168, // 238: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	169, // 239: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	170, // 240: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	172, // 241: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	174, // 242: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	176, // 243: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	178, // 244: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	179, // 245: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	181, // 246: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	191, // 247: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	193, // 248: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	187, // 249: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	189, // 250: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	183, // 251: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	15,  // 252: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	16,  // 253: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	16,  // 254: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	17,  // 255: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	17,  // 256: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	18,  // 257: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	10,  // 258: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	7,   // 259: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	66,  // 260: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	12,  // 261: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	3,   // 262: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	5,   // 263: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	33,  // 264: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	36,  // 265: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	37,  // 266: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	41,  // 267: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	42,  // 268: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	44,  // 269: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	45,  // 270: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	46,  // 271: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	49,  // 272: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	50,  // 273: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	53,  // 274: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	54,  // 275: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	55,  // 276: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	58,  // 277: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	60,  // 278: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	63,  // 279: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	24,  // 280: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	24,  // 281: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	29,  // 282: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	20,  // 283: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	211, // 284: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	213, // 285: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	204, // 286: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	207, // 287: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	207, // 288: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	100, // 289: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	67,  // 290: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	69,  // 291: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	72,  // 292: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	76,  // 293: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	79,  // 294: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	82,  // 295: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	100, // 296: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	87,  // 297: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	100, // 298: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	116, // 299: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	119, // 300: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	121, // 301: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	100, // 302: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	91,  // 303: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	98,  // 304: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	102, // 305: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	219, // 306: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	103, // 307: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	103, // 308: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	107, // 309: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	110, // 310: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	113, // 311: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	97,  // 312: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	96,  // 313: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	153, // 314: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	155, // 315: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	157, // 316: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	161, // 317: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 318: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	126, // 319: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	126, // 320: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	126, // 321: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	126, // 322: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	129, // 323: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	126, // 324: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	126, // 325: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	132, // 326: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	135, // 327: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	141, // 328: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	141, // 329: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	141, // 330: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	140, // 331: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	143, // 332: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	148, // 333: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	196, // 334: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	200, // 335: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	202, // 336: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	222, // 337: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	126, // 338: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	226, // 339: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	237, // 340: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	229, // 341: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	231, // 342: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	233, // 343: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	235, // 344: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	141, // 345: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	243, // 346: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	164, // 347: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	126, // 348: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	126, // 349: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	126, // 350: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	126, // 351: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	173, // 352: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	171, // 353: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	173, // 354: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	175, // 355: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	177, // 356: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	173, // 357: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	180, // 358: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	182, // 359: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	192, // 360: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	194, // 361: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	188, // 362: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	190, // 363: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	184, // 364: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	67,  // 365: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	100, // 366: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	100, // 367: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	100, // 368: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	67,  // 369: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	19,  // 370: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	11,  // 371: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	8,   // 372: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	8,   // 373: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	13,  // 374: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	4,   // 375: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	6,   // 376: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	34,  // 377: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	35,  // 378: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	38,  // 379: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	38,  // 380: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	43,  // 381: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	51,  // 382: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	286, // 383: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	47,  // 384: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	51,  // 385: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	51,  // 386: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	57,  // 387: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	57,  // 388: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	56,  // 389: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	59,  // 390: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	61,  // 391: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	64,  // 392: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	25,  // 393: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	25,  // 394: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	30,  // 395: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	21,  // 396: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	212, // 397: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	214, // 398: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	205, // 399: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	208, // 400: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	208, // 401: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	289, // [289:402] is the sub-list for method output_type
+	176, // [176:289] is the sub-list for method input_type
+	176, // [176:176] is the sub-list for extension type_name
+	176, // [176:176] is the sub-list for extension extendee
+	0,   // [0:176] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -21065,22 +21500,22 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[17].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[32].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[35].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[43].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[44].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[60].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[72].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[94].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[117].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[130].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[138].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[196].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[48].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[49].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[65].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[77].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[99].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[122].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[135].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[143].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[201].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   251,
+			NumMessages:   256,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

@@ -9275,6 +9275,190 @@ func (x *SetState) GetCreateState() []byte {
 	return nil
 }
 
+// DeclaredIndex is an index that code declares for an actor class.
+type DeclaredIndex struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Class         string                 `protobuf:"bytes,1,opt,name=class,proto3" json:"class,omitempty"`
+	Attribute     string                 `protobuf:"bytes,2,opt,name=attribute,proto3" json:"attribute,omitempty"`
+	Unique        bool                   `protobuf:"varint,3,opt,name=unique,proto3" json:"unique,omitempty"`
+	DefaultValue  string                 `protobuf:"bytes,4,opt,name=default_value,json=defaultValue,proto3" json:"default_value,omitempty"` // JSON; empty if there is none
+	Undeclared    bool                   `protobuf:"varint,5,opt,name=undeclared,proto3" json:"undeclared,omitempty"`                        // the current code does not declare it, but other code does or did
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclaredIndex) Reset() {
+	*x = DeclaredIndex{}
+	mi := &file_messages_commands_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclaredIndex) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclaredIndex) ProtoMessage() {}
+
+func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
+func (*DeclaredIndex) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *DeclaredIndex) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *DeclaredIndex) GetAttribute() string {
+	if x != nil {
+		return x.Attribute
+	}
+	return ""
+}
+
+func (x *DeclaredIndex) GetUnique() bool {
+	if x != nil {
+		return x.Unique
+	}
+	return false
+}
+
+func (x *DeclaredIndex) GetDefaultValue() string {
+	if x != nil {
+		return x.DefaultValue
+	}
+	return ""
+}
+
+func (x *DeclaredIndex) GetUndeclared() bool {
+	if x != nil {
+		return x.Undeclared
+	}
+	return false
+}
+
+// ConfigureIndexes sets the indexes of all classes of a processor, from LevelIndexes on. The partition
+// builds the new ones, and drops those that are not listed.
+type ConfigureIndexes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Indexes       []*DeclaredIndex       `protobuf:"bytes,2,rep,name=indexes,proto3" json:"indexes,omitempty"`     // sorted by class and attribute
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConfigureIndexes) Reset() {
+	*x = ConfigureIndexes{}
+	mi := &file_messages_commands_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConfigureIndexes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConfigureIndexes) ProtoMessage() {}
+
+func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
+func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *ConfigureIndexes) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ConfigureIndexes) GetIndexes() []*DeclaredIndex {
+	if x != nil {
+		return x.Indexes
+	}
+	return nil
+}
+
+// PruneIndexes drops the indexes that none of a processor's code declares, from LevelIndexes on.
+type PruneIndexes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // name or id
+	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PruneIndexes) Reset() {
+	*x = PruneIndexes{}
+	mi := &file_messages_commands_proto_msgTypes[92]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PruneIndexes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PruneIndexes) ProtoMessage() {}
+
+func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[92]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
+func (*PruneIndexes) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+}
+
+func (x *PruneIndexes) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *PruneIndexes) GetBy() *By {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
 // RemoveClass deletes the state of all actors of a class. Removing a processor does so for all its
 // classes. Removing sockets never deletes state.
 type RemoveClass struct {
@@ -9287,7 +9471,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9299,7 +9483,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9312,7 +9496,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -9362,7 +9546,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9374,7 +9558,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9387,7 +9571,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Changes) GetBase() string {
@@ -9549,7 +9733,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9561,7 +9745,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9574,7 +9758,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -9608,7 +9792,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9620,7 +9804,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9633,7 +9817,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -9656,7 +9840,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9668,7 +9852,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9681,7 +9865,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -9774,7 +9958,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9786,7 +9970,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9799,7 +9983,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -9983,7 +10167,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9995,7 +10179,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10008,7 +10192,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -10050,7 +10234,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10062,7 +10246,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10075,7 +10259,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -10162,7 +10346,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10174,7 +10358,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10187,7 +10371,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -10307,7 +10491,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10319,7 +10503,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10332,7 +10516,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -10431,7 +10615,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10443,7 +10627,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10456,7 +10640,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -10543,7 +10727,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10555,7 +10739,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10568,7 +10752,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -10620,7 +10804,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10632,7 +10816,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10645,7 +10829,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -10693,7 +10877,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10705,7 +10889,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10718,7 +10902,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -10742,7 +10926,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10754,7 +10938,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10767,7 +10951,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -10821,7 +11005,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10833,7 +11017,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10846,7 +11030,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -10909,7 +11093,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10921,7 +11105,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10934,7 +11118,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -10977,7 +11161,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10989,7 +11173,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11002,7 +11186,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -11031,7 +11215,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11043,7 +11227,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11056,7 +11240,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -11078,7 +11262,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11090,7 +11274,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11103,7 +11287,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -11137,7 +11321,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11149,7 +11333,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11162,7 +11346,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -11188,7 +11372,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11200,7 +11384,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11213,7 +11397,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -11277,7 +11461,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11289,7 +11473,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11302,7 +11486,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -11336,7 +11520,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11348,7 +11532,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11361,7 +11545,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -11382,7 +11566,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11394,7 +11578,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11407,7 +11591,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -11435,7 +11619,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11447,7 +11631,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11460,7 +11644,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -11488,7 +11672,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11500,7 +11684,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11513,7 +11697,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -11543,7 +11727,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11555,7 +11739,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11568,7 +11752,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -11638,7 +11822,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11650,7 +11834,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11663,7 +11847,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -11887,7 +12071,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11899,7 +12083,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11912,7 +12096,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -11941,7 +12125,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11953,7 +12137,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11966,7 +12150,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -12002,7 +12186,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12014,7 +12198,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12027,7 +12211,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -12065,7 +12249,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12077,7 +12261,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12090,7 +12274,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -12131,7 +12315,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12143,7 +12327,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12156,7 +12340,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -12176,7 +12360,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12188,7 +12372,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12201,7 +12385,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -12220,7 +12404,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12232,7 +12416,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12245,7 +12429,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -12261,7 +12445,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12273,7 +12457,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12286,7 +12470,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Create) GetObject() *Object {
@@ -12332,7 +12516,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12344,7 +12528,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12357,7 +12541,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *By) GetUser() string {
@@ -12435,7 +12619,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12447,7 +12631,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12460,7 +12644,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Function) GetName() string {
@@ -12568,7 +12752,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12580,7 +12764,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12593,7 +12777,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Parameter) GetName() string {
@@ -12654,7 +12838,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12666,7 +12850,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12679,7 +12863,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Update) GetKind() Kind {
@@ -12787,7 +12971,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12799,7 +12983,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12812,7 +12996,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -12863,7 +13047,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12875,7 +13059,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12888,7 +13072,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -12923,7 +13107,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12935,7 +13119,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12948,7 +13132,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -12982,7 +13166,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12994,7 +13178,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13007,7 +13191,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -13073,7 +13257,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13085,7 +13269,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13098,7 +13282,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -13143,7 +13327,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13155,7 +13339,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13168,7 +13352,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -13210,7 +13394,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13222,7 +13406,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13235,7 +13419,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -13265,7 +13449,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13277,7 +13461,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13290,7 +13474,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -13333,7 +13517,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13345,7 +13529,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13358,7 +13542,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -13392,7 +13576,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13404,7 +13588,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13417,7 +13601,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -13438,7 +13622,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13450,7 +13634,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13463,7 +13647,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -13500,7 +13684,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13512,7 +13696,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13525,7 +13709,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -13560,7 +13744,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13572,7 +13756,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13585,7 +13769,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -13614,7 +13798,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13626,7 +13810,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13639,7 +13823,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -13667,7 +13851,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13679,7 +13863,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13692,7 +13876,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Point) GetX() int32 {
@@ -13724,7 +13908,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13736,7 +13920,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13749,7 +13933,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -13830,7 +14014,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13842,7 +14026,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13855,7 +14039,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Report) GetNode() string {
@@ -13921,7 +14105,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13933,7 +14117,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13946,7 +14130,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -14054,7 +14238,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14066,7 +14250,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14079,7 +14263,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -14128,7 +14312,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14140,7 +14324,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14153,7 +14337,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -14174,7 +14358,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14186,7 +14370,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14199,7 +14383,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -14219,7 +14403,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14231,7 +14415,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14244,7 +14428,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -14268,7 +14452,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14280,7 +14464,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14293,7 +14477,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Replica) GetNode() string {
@@ -14344,7 +14528,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14356,7 +14540,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14369,7 +14553,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -14426,7 +14610,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14438,7 +14622,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14451,7 +14635,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -14535,7 +14719,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14547,7 +14731,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14560,7 +14744,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Location) GetPath() string {
@@ -14613,7 +14797,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14625,7 +14809,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14638,7 +14822,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -14804,7 +14988,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14816,7 +15000,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14829,7 +15013,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -14849,7 +15033,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14861,7 +15045,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14874,7 +15058,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -14897,7 +15081,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14909,7 +15093,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14922,7 +15106,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -14972,7 +15156,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14984,7 +15168,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14997,7 +15181,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -15039,7 +15223,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15051,7 +15235,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15064,7 +15248,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -15092,7 +15276,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15104,7 +15288,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15117,7 +15301,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Completed) GetStale() bool {
@@ -15151,7 +15335,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15163,7 +15347,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15176,7 +15360,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -15210,7 +15394,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15222,7 +15406,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15235,7 +15419,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -15333,7 +15517,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15345,7 +15529,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15358,7 +15542,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Start) GetSession() string {
@@ -15634,7 +15818,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15646,7 +15830,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15659,7 +15843,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Abort) GetSession() string {
@@ -15708,7 +15892,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15720,7 +15904,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15733,7 +15917,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -15763,7 +15947,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15775,7 +15959,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15788,7 +15972,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -15820,7 +16004,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15832,7 +16016,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15845,7 +16029,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *MapInfo) GetName() string {
@@ -15892,7 +16076,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15904,7 +16088,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15917,7 +16101,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *MapRange) GetMap() string {
@@ -15982,7 +16166,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15994,7 +16178,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16007,7 +16191,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -16034,7 +16218,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16046,7 +16230,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16059,7 +16243,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -16079,7 +16263,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16091,7 +16275,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16104,7 +16288,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -16124,7 +16308,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16136,7 +16320,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16149,7 +16333,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -16168,7 +16352,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16180,7 +16364,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16193,7 +16377,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -16206,7 +16390,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16218,7 +16402,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16231,7 +16415,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -16257,7 +16441,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16269,7 +16453,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16282,7 +16466,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -16333,7 +16517,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16345,7 +16529,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16358,7 +16542,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *AppSocket) GetName() string {
@@ -16392,7 +16576,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16404,7 +16588,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16417,7 +16601,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -16461,7 +16645,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16473,7 +16657,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16486,7 +16670,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -16535,7 +16719,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16547,7 +16731,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16560,7 +16744,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -16637,7 +16821,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16649,7 +16833,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16662,7 +16846,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -16691,7 +16875,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16703,7 +16887,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16716,7 +16900,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -16736,7 +16920,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16748,7 +16932,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16761,7 +16945,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -16784,7 +16968,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16796,7 +16980,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16809,7 +16993,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -16852,7 +17036,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16864,7 +17048,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16877,7 +17061,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -17737,7 +17921,21 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tadd_up_to\x18\a \x01(\rR\aaddUpTo\x12\x1b\n" +
 	"\tcreate_id\x18\b \x01(\tR\bcreateId\x12!\n" +
 	"\fcreate_state\x18\t \x01(\fR\vcreateState:\x15\x8a\xb5\x18\x11\b3\x10\x01\x18\x01 \x00*\areplaceB\r\n" +
-	"\v_expect_tag\"O\n" +
+	"\v_expect_tag\"\xa0\x01\n" +
+	"\rDeclaredIndex\x12\x14\n" +
+	"\x05class\x18\x01 \x01(\tR\x05class\x12\x1c\n" +
+	"\tattribute\x18\x02 \x01(\tR\tattribute\x12\x16\n" +
+	"\x06unique\x18\x03 \x01(\bR\x06unique\x12#\n" +
+	"\rdefault_value\x18\x04 \x01(\tR\fdefaultValue\x12\x1e\n" +
+	"\n" +
+	"undeclared\x18\x05 \x01(\bR\n" +
+	"undeclared\"p\n" +
+	"\x10ConfigureIndexes\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x120\n" +
+	"\aindexes\x18\x02 \x03(\v2\x16.flow.v1.DeclaredIndexR\aindexes:\f\x8a\xb5\x18\b\bV\x10\x01\x18\x00 \x01\"X\n" +
+	"\fPruneIndexes\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1b\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xba\x01\x10\x02\x18\x00 \x01\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xf7\x05\n" +
@@ -18470,7 +18668,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 189)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 192)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -18573,117 +18771,120 @@ var file_messages_commands_proto_goTypes = []any{
 	(*KeyRules)(nil),            // 98: flow.v1.KeyRules
 	(*ConfigureKey)(nil),        // 99: flow.v1.ConfigureKey
 	(*SetState)(nil),            // 100: flow.v1.SetState
-	(*RemoveClass)(nil),         // 101: flow.v1.RemoveClass
-	(*Changes)(nil),             // 102: flow.v1.Changes
-	(*AskReply)(nil),            // 103: flow.v1.AskReply
-	(*JournalRef)(nil),          // 104: flow.v1.JournalRef
-	(*Reminder)(nil),            // 105: flow.v1.Reminder
-	(*Request)(nil),             // 106: flow.v1.Request
-	(*SendCall)(nil),            // 107: flow.v1.SendCall
-	(*AppendItems)(nil),         // 108: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 109: flow.v1.TurnInput
-	(*Turn)(nil),                // 110: flow.v1.Turn
-	(*TurnStart)(nil),           // 111: flow.v1.TurnStart
-	(*StepStart)(nil),           // 112: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 113: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 114: flow.v1.Orphan
-	(*RerunCall)(nil),           // 115: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 116: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 117: flow.v1.RewindPlan
-	(*RetryNow)(nil),            // 118: flow.v1.RetryNow
-	(*EraseCalls)(nil),          // 119: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 120: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 121: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 122: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 123: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 124: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 125: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 126: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 127: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 128: flow.v1.Found
-	(*NodeInfo)(nil),            // 129: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 130: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 131: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 132: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 133: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 134: flow.v1.EndRepair
-	(*NodeRemove)(nil),          // 135: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 136: flow.v1.Rebalance
-	(*Create)(nil),              // 137: flow.v1.Create
-	(*By)(nil),                  // 138: flow.v1.By
-	(*Function)(nil),            // 139: flow.v1.Function
-	(*Parameter)(nil),           // 140: flow.v1.Parameter
-	(*Update)(nil),              // 141: flow.v1.Update
-	(*Delete)(nil),              // 142: flow.v1.Delete
-	(*StoreCommit)(nil),         // 143: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 144: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 145: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 146: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 147: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 148: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 149: flow.v1.Rollback
-	(*DecideCanary)(nil),        // 150: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 151: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 152: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 153: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 154: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 155: flow.v1.SocketPlace
-	(*Point)(nil),               // 156: flow.v1.Point
-	(*ModelChange)(nil),         // 157: flow.v1.ModelChange
-	(*Report)(nil),              // 158: flow.v1.Report
-	(*DeploymentReport)(nil),    // 159: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 160: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 161: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 162: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 163: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 164: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 165: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 166: flow.v1.ErrorInfo
-	(*Location)(nil),            // 167: flow.v1.Location
-	(*Reply)(nil),               // 168: flow.v1.Reply
-	(*Replies)(nil),             // 169: flow.v1.Replies
-	(*ChunkPut)(nil),            // 170: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 171: flow.v1.Enqueued
-	(*Changed)(nil),             // 172: flow.v1.Changed
-	(*Deliveries)(nil),          // 173: flow.v1.Deliveries
-	(*Completed)(nil),           // 174: flow.v1.Completed
-	(*CallReply)(nil),           // 175: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 176: flow.v1.DeadLetter
-	(*Start)(nil),               // 177: flow.v1.Start
-	(*Abort)(nil),               // 178: flow.v1.Abort
-	(*MapWrites)(nil),           // 179: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 180: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 181: flow.v1.MapInfo
-	(*MapRange)(nil),            // 182: flow.v1.MapRange
-	(*MapPage)(nil),             // 183: flow.v1.MapPage
-	(*Notified)(nil),            // 184: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 185: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 186: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 187: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 188: flow.v1.Ended
-	(*Manifest)(nil),            // 189: flow.v1.Manifest
-	(*AppSocket)(nil),           // 190: flow.v1.AppSocket
-	(*Progress)(nil),            // 191: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 192: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 193: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 194: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 195: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 196: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 197: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 198: flow.v1.LeaseBlobs
-	nil,                         // 199: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 200: flow.v1.FunctionKind
-	(*Code)(nil),                // 201: flow.v1.Code
-	(*ExternalCode)(nil),        // 202: flow.v1.ExternalCode
-	(*Object)(nil),              // 203: flow.v1.Object
-	(*Setting)(nil),             // 204: flow.v1.Setting
-	(*Webhook)(nil),             // 205: flow.v1.Webhook
-	(ArgumentKind)(0),           // 206: flow.v1.ArgumentKind
-	(Kind)(0),                   // 207: flow.v1.Kind
-	(*StoredCommit)(nil),        // 208: flow.v1.StoredCommit
-	(*Socket)(nil),              // 209: flow.v1.Socket
-	(*BuildProblem)(nil),        // 210: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 211: flow.v1.BackupStatus
+	(*DeclaredIndex)(nil),       // 101: flow.v1.DeclaredIndex
+	(*ConfigureIndexes)(nil),    // 102: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 103: flow.v1.PruneIndexes
+	(*RemoveClass)(nil),         // 104: flow.v1.RemoveClass
+	(*Changes)(nil),             // 105: flow.v1.Changes
+	(*AskReply)(nil),            // 106: flow.v1.AskReply
+	(*JournalRef)(nil),          // 107: flow.v1.JournalRef
+	(*Reminder)(nil),            // 108: flow.v1.Reminder
+	(*Request)(nil),             // 109: flow.v1.Request
+	(*SendCall)(nil),            // 110: flow.v1.SendCall
+	(*AppendItems)(nil),         // 111: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 112: flow.v1.TurnInput
+	(*Turn)(nil),                // 113: flow.v1.Turn
+	(*TurnStart)(nil),           // 114: flow.v1.TurnStart
+	(*StepStart)(nil),           // 115: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 116: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 117: flow.v1.Orphan
+	(*RerunCall)(nil),           // 118: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 119: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 120: flow.v1.RewindPlan
+	(*RetryNow)(nil),            // 121: flow.v1.RetryNow
+	(*EraseCalls)(nil),          // 122: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 123: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 124: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 125: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 126: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 127: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 128: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 129: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 130: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 131: flow.v1.Found
+	(*NodeInfo)(nil),            // 132: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 133: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 134: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 135: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 136: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 137: flow.v1.EndRepair
+	(*NodeRemove)(nil),          // 138: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 139: flow.v1.Rebalance
+	(*Create)(nil),              // 140: flow.v1.Create
+	(*By)(nil),                  // 141: flow.v1.By
+	(*Function)(nil),            // 142: flow.v1.Function
+	(*Parameter)(nil),           // 143: flow.v1.Parameter
+	(*Update)(nil),              // 144: flow.v1.Update
+	(*Delete)(nil),              // 145: flow.v1.Delete
+	(*StoreCommit)(nil),         // 146: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 147: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 148: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 149: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 150: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 151: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 152: flow.v1.Rollback
+	(*DecideCanary)(nil),        // 153: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 154: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 155: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 156: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 157: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 158: flow.v1.SocketPlace
+	(*Point)(nil),               // 159: flow.v1.Point
+	(*ModelChange)(nil),         // 160: flow.v1.ModelChange
+	(*Report)(nil),              // 161: flow.v1.Report
+	(*DeploymentReport)(nil),    // 162: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 163: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 164: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 165: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 166: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 167: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 168: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 169: flow.v1.ErrorInfo
+	(*Location)(nil),            // 170: flow.v1.Location
+	(*Reply)(nil),               // 171: flow.v1.Reply
+	(*Replies)(nil),             // 172: flow.v1.Replies
+	(*ChunkPut)(nil),            // 173: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 174: flow.v1.Enqueued
+	(*Changed)(nil),             // 175: flow.v1.Changed
+	(*Deliveries)(nil),          // 176: flow.v1.Deliveries
+	(*Completed)(nil),           // 177: flow.v1.Completed
+	(*CallReply)(nil),           // 178: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 179: flow.v1.DeadLetter
+	(*Start)(nil),               // 180: flow.v1.Start
+	(*Abort)(nil),               // 181: flow.v1.Abort
+	(*MapWrites)(nil),           // 182: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 183: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 184: flow.v1.MapInfo
+	(*MapRange)(nil),            // 185: flow.v1.MapRange
+	(*MapPage)(nil),             // 186: flow.v1.MapPage
+	(*Notified)(nil),            // 187: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 188: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 189: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 190: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 191: flow.v1.Ended
+	(*Manifest)(nil),            // 192: flow.v1.Manifest
+	(*AppSocket)(nil),           // 193: flow.v1.AppSocket
+	(*Progress)(nil),            // 194: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 195: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 196: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 197: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 198: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 199: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 200: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 201: flow.v1.LeaseBlobs
+	nil,                         // 202: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 203: flow.v1.FunctionKind
+	(*Code)(nil),                // 204: flow.v1.Code
+	(*ExternalCode)(nil),        // 205: flow.v1.ExternalCode
+	(*Object)(nil),              // 206: flow.v1.Object
+	(*Setting)(nil),             // 207: flow.v1.Setting
+	(*Webhook)(nil),             // 208: flow.v1.Webhook
+	(ArgumentKind)(0),           // 209: flow.v1.ArgumentKind
+	(Kind)(0),                   // 210: flow.v1.Kind
+	(*StoredCommit)(nil),        // 211: flow.v1.StoredCommit
+	(*Socket)(nil),              // 212: flow.v1.Socket
+	(*BuildProblem)(nil),        // 213: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 214: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	12,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
@@ -18697,8 +18898,8 @@ var file_messages_commands_proto_depIdxs = []int32{
 	21,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	39,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	200, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	191, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	203, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	194, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	20,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	20,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	19,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
@@ -18742,18 +18943,18 @@ var file_messages_commands_proto_depIdxs = []int32{
 	6,   // 53: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	13,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	12,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	102, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	191, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	105, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	194, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	58,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	201, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	204, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	66,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	201, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	204, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	84,  // 62: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	85,  // 63: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	140, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	143, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	83,  // 65: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	71,  // 66: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	200, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	203, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	98,  // 68: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	71,  // 69: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
 	73,  // 70: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
@@ -18764,7 +18965,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	79,  // 75: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
 	76,  // 76: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
 	75,  // 77: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	166, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	169, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
 	88,  // 79: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
 	91,  // 80: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	23,  // 81: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
@@ -18772,126 +18973,128 @@ var file_messages_commands_proto_depIdxs = []int32{
 	29,  // 83: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
 	91,  // 84: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
 	96,  // 85: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	106, // 86: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	105, // 87: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	179, // 88: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	21,  // 89: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	11,  // 90: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	104, // 91: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	104, // 92: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	104, // 93: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	103, // 94: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	13,  // 95: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 96: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	11,  // 97: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	20,  // 98: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	13,  // 99: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	23,  // 100: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	16,  // 101: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	8,   // 102: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 103: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	13,  // 104: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	109, // 105: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	106, // 106: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	110, // 107: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	110, // 108: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	112, // 109: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	200, // 110: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	113, // 111: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	23,  // 112: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	123, // 113: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	138, // 114: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	129, // 115: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	199, // 116: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	202, // 117: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	129, // 118: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	203, // 119: flow.v1.Create.object:type_name -> flow.v1.Object
-	139, // 120: flow.v1.Create.functions:type_name -> flow.v1.Function
-	190, // 121: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	138, // 122: flow.v1.Create.by:type_name -> flow.v1.By
-	140, // 123: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	200, // 124: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	204, // 125: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	205, // 126: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	206, // 127: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	207, // 128: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	203, // 129: flow.v1.Update.object:type_name -> flow.v1.Object
-	139, // 130: flow.v1.Update.functions:type_name -> flow.v1.Function
-	190, // 131: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	138, // 132: flow.v1.Update.by:type_name -> flow.v1.By
-	148, // 133: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	207, // 134: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	138, // 135: flow.v1.Delete.by:type_name -> flow.v1.By
-	208, // 136: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	138, // 137: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	138, // 138: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	138, // 139: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	207, // 140: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	138, // 141: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	166, // 142: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	209, // 143: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	209, // 144: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	148, // 145: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	138, // 146: flow.v1.Rollback.by:type_name -> flow.v1.By
-	152, // 147: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	157, // 148: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	138, // 149: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	155, // 150: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	156, // 151: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	137, // 152: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	141, // 153: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	142, // 154: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	159, // 155: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	203, // 156: flow.v1.Report.workers:type_name -> flow.v1.Object
-	189, // 157: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	210, // 158: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	189, // 159: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	164, // 160: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	211, // 161: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	164, // 162: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	9,   // 163: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	167, // 164: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	166, // 165: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	171, // 166: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	172, // 167: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	174, // 168: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	175, // 169: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	169, // 170: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	170, // 171: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	82,  // 172: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	194, // 173: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	168, // 174: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 175: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	203, // 176: flow.v1.Changed.object:type_name -> flow.v1.Object
-	173, // 177: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	203, // 178: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 179: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	15,  // 180: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	117, // 181: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	15,  // 182: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	11,  // 183: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	10,  // 184: flow.v1.Start.again:type_name -> flow.v1.Again
-	201, // 185: flow.v1.Start.code:type_name -> flow.v1.Code
-	200, // 186: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	111, // 187: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	181, // 188: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	180, // 189: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	180, // 190: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	72,  // 191: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	15,  // 192: flow.v1.Ended.call:type_name -> flow.v1.Call
-	139, // 193: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	190, // 194: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	209, // 195: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	192, // 196: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	192, // 197: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	193, // 198: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	193, // 199: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	193, // 200: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	201, // [201:201] is the sub-list for method output_type
-	201, // [201:201] is the sub-list for method input_type
-	201, // [201:201] is the sub-list for extension type_name
-	201, // [201:201] is the sub-list for extension extendee
-	0,   // [0:201] is the sub-list for field type_name
+	101, // 86: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	141, // 87: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	109, // 88: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	108, // 89: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	182, // 90: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	21,  // 91: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	11,  // 92: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	107, // 93: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	107, // 94: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	107, // 95: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	106, // 96: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	13,  // 97: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 98: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	11,  // 99: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	20,  // 100: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	13,  // 101: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	23,  // 102: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	16,  // 103: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	8,   // 104: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 105: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	13,  // 106: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	112, // 107: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	109, // 108: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	113, // 109: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	113, // 110: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	115, // 111: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	203, // 112: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	116, // 113: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	23,  // 114: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	126, // 115: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	141, // 116: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	132, // 117: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	202, // 118: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	205, // 119: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	132, // 120: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	206, // 121: flow.v1.Create.object:type_name -> flow.v1.Object
+	142, // 122: flow.v1.Create.functions:type_name -> flow.v1.Function
+	193, // 123: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	141, // 124: flow.v1.Create.by:type_name -> flow.v1.By
+	143, // 125: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	203, // 126: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	207, // 127: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	208, // 128: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	209, // 129: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	210, // 130: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	206, // 131: flow.v1.Update.object:type_name -> flow.v1.Object
+	142, // 132: flow.v1.Update.functions:type_name -> flow.v1.Function
+	193, // 133: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	141, // 134: flow.v1.Update.by:type_name -> flow.v1.By
+	151, // 135: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	210, // 136: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	141, // 137: flow.v1.Delete.by:type_name -> flow.v1.By
+	211, // 138: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	141, // 139: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	141, // 140: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	141, // 141: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	210, // 142: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	141, // 143: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	169, // 144: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	212, // 145: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	212, // 146: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	151, // 147: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	141, // 148: flow.v1.Rollback.by:type_name -> flow.v1.By
+	155, // 149: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	160, // 150: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	141, // 151: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	158, // 152: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	159, // 153: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	140, // 154: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	144, // 155: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	145, // 156: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	162, // 157: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	206, // 158: flow.v1.Report.workers:type_name -> flow.v1.Object
+	192, // 159: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	213, // 160: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	192, // 161: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	167, // 162: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	214, // 163: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	167, // 164: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	9,   // 165: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	170, // 166: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	169, // 167: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	174, // 168: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	175, // 169: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	177, // 170: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	178, // 171: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	172, // 172: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	173, // 173: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	82,  // 174: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	197, // 175: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	171, // 176: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 177: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	206, // 178: flow.v1.Changed.object:type_name -> flow.v1.Object
+	176, // 179: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	206, // 180: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 181: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	15,  // 182: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	120, // 183: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	15,  // 184: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	11,  // 185: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	10,  // 186: flow.v1.Start.again:type_name -> flow.v1.Again
+	204, // 187: flow.v1.Start.code:type_name -> flow.v1.Code
+	203, // 188: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	114, // 189: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	184, // 190: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	183, // 191: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	183, // 192: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	72,  // 193: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	15,  // 194: flow.v1.Ended.call:type_name -> flow.v1.Call
+	142, // 195: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	193, // 196: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	212, // 197: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	195, // 198: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	195, // 199: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	196, // 200: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	196, // 201: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	196, // 202: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	203, // [203:203] is the sub-list for method output_type
+	203, // [203:203] is the sub-list for method input_type
+	203, // [203:203] is the sub-list for extension type_name
+	203, // [203:203] is the sub-list for extension extendee
+	0,   // [0:203] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -18912,14 +19115,14 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[87].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[88].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[91].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[95].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[146].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[98].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[149].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[157].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[160].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -18936,7 +19139,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   189,
+			NumMessages:   192,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -65,6 +65,7 @@ const (
 	CommandRetryNow            CommandType = 82
 	CommandRewindCall          CommandType = 83
 	CommandSetDiskHold         CommandType = 84
+	CommandConfigureIndexes    CommandType = 86
 	CommandStoreCode           CommandType = 87
 	CommandPruneCode           CommandType = 88
 	CommandPutBlobs            CommandType = 90
@@ -97,6 +98,7 @@ const (
 	CommandDecideCanary        CommandType = 171
 	CommandReviewManifest      CommandType = 173
 	CommandRecordBackup        CommandType = 180
+	CommandPruneIndexes        CommandType = 186
 	CommandBeginErasure        CommandType = 190
 	CommandFinishErasure       CommandType = 191
 	CommandRequestPurge        CommandType = 192
@@ -168,6 +170,7 @@ var commands = [...]description{
 	CommandRetryNow:            {make: func() proto.Message { return new(RetryNow) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRewindCall:          {make: func() proto.Message { return new(RewindCall) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetDiskHold:         {make: func() proto.Message { return new(SetDiskHold) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandConfigureIndexes:    {make: func() proto.Message { return new(ConfigureIndexes) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandStoreCode:           {make: func() proto.Message { return new(StoreCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPruneCode:           {make: func() proto.Message { return new(PruneCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPutBlobs:            {make: func() proto.Message { return new(PutBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -200,6 +203,7 @@ var commands = [...]description{
 	CommandDecideCanary:        {make: func() proto.Message { return new(DecideCanary) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandReviewManifest:      {make: func() proto.Message { return new(ReviewManifest) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandRecordBackup:        {make: func() proto.Message { return new(RecordBackup) }, group: CommandGroup_META, brings: false, repeatable: true},
+	CommandPruneIndexes:        {make: func() proto.Message { return new(PruneIndexes) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandBeginErasure:        {make: func() proto.Message { return new(BeginErasure) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandFinishErasure:       {make: func() proto.Message { return new(FinishErasure) }, group: CommandGroup_META, brings: false, repeatable: true},
 	CommandRequestPurge:        {make: func() proto.Message { return new(RequestPurge) }, group: CommandGroup_META, brings: false, repeatable: true},
@@ -332,6 +336,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandRewindCall, true
 	case *SetDiskHold:
 		return CommandSetDiskHold, true
+	case *ConfigureIndexes:
+		return CommandConfigureIndexes, true
 	case *StoreCode:
 		return CommandStoreCode, true
 	case *PruneCode:
@@ -396,6 +402,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandReviewManifest, true
 	case *RecordBackup:
 		return CommandRecordBackup, true
+	case *PruneIndexes:
+		return CommandPruneIndexes, true
 	case *BeginErasure:
 		return CommandBeginErasure, true
 	case *FinishErasure:

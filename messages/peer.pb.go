@@ -6409,6 +6409,9 @@ type ActorsQuery struct {
 	PageToken     string                 `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	State         bool                   `protobuf:"varint,6,opt,name=state,proto3" json:"state,omitempty"`
 	ActorIds      []string               `protobuf:"bytes,7,rep,name=actor_ids,json=actorIds,proto3" json:"actor_ids,omitempty"`
+	Where         *ActorFilter           `protobuf:"bytes,8,opt,name=where,proto3" json:"where,omitempty"` // from LevelIndexes on; this and the next two are as in FindActorsRequest
+	Reverse       bool                   `protobuf:"varint,9,opt,name=reverse,proto3" json:"reverse,omitempty"`
+	Duplicates    bool                   `protobuf:"varint,10,opt,name=duplicates,proto3" json:"duplicates,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6490,6 +6493,27 @@ func (x *ActorsQuery) GetActorIds() []string {
 		return x.ActorIds
 	}
 	return nil
+}
+
+func (x *ActorsQuery) GetWhere() *ActorFilter {
+	if x != nil {
+		return x.Where
+	}
+	return nil
+}
+
+func (x *ActorsQuery) GetReverse() bool {
+	if x != nil {
+		return x.Reverse
+	}
+	return false
+}
+
+func (x *ActorsQuery) GetDuplicates() bool {
+	if x != nil {
+		return x.Duplicates
+	}
+	return false
 }
 
 // CodeQuery requests what StoreCode has stored for a commit.
@@ -8800,7 +8824,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x03 \x01(\tR\aactorId\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\tR\x06offset\x12\x18\n" +
-	"\atimeout\x18\x05 \x01(\x03R\atimeout\"\xd4\x01\n" +
+	"\atimeout\x18\x05 \x01(\x03R\atimeout\"\xba\x02\n" +
 	"\vActorsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1e\n" +
@@ -8809,7 +8833,13 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"page_token\x18\x05 \x01(\tR\tpageToken\x12\x14\n" +
 	"\x05state\x18\x06 \x01(\bR\x05state\x12\x1b\n" +
-	"\tactor_ids\x18\a \x03(\tR\bactorIdsB\v\n" +
+	"\tactor_ids\x18\a \x03(\tR\bactorIds\x12*\n" +
+	"\x05where\x18\b \x01(\v2\x14.flow.v1.ActorFilterR\x05where\x12\x18\n" +
+	"\areverse\x18\t \x01(\bR\areverse\x12\x1e\n" +
+	"\n" +
+	"duplicates\x18\n" +
+	" \x01(\bR\n" +
+	"duplicatesB\v\n" +
 	"\t_actor_id\"k\n" +
 	"\tCodeQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x16\n" +
@@ -9119,11 +9149,12 @@ var file_messages_peer_proto_goTypes = []any{
 	(*Code)(nil),                    // 154: flow.v1.Code
 	(*Function)(nil),                // 155: flow.v1.Function
 	(*MapRange)(nil),                // 156: flow.v1.MapRange
-	(*ErrorInfo)(nil),               // 157: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 158: flow.v1.Object
-	(*Repository)(nil),              // 159: flow.v1.Repository
-	(*SetUpload)(nil),               // 160: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 161: flow.v1.BlobRecord
+	(*ActorFilter)(nil),             // 157: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 158: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 159: flow.v1.Object
+	(*Repository)(nil),              // 160: flow.v1.Repository
+	(*SetUpload)(nil),               // 161: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 162: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
 	113, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
@@ -9242,28 +9273,29 @@ var file_messages_peer_proto_depIdxs = []int32{
 	79,  // 113: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
 	154, // 114: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
 	156, // 115: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	83,  // 116: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	154, // 117: flow.v1.Pin.code:type_name -> flow.v1.Code
-	157, // 118: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	93,  // 119: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	93,  // 120: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	150, // 121: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	158, // 122: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	159, // 123: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	97,  // 124: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	158, // 125: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	96,  // 126: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	158, // 127: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	158, // 128: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	158, // 129: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	160, // 130: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	161, // 131: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 132: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	133, // [133:133] is the sub-list for method output_type
-	133, // [133:133] is the sub-list for method input_type
-	133, // [133:133] is the sub-list for extension type_name
-	133, // [133:133] is the sub-list for extension extendee
-	0,   // [0:133] is the sub-list for field type_name
+	157, // 116: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	83,  // 117: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	154, // 118: flow.v1.Pin.code:type_name -> flow.v1.Code
+	158, // 119: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	93,  // 120: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	93,  // 121: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	150, // 122: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	159, // 123: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	160, // 124: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	97,  // 125: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	159, // 126: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	96,  // 127: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	159, // 128: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	159, // 129: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	159, // 130: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	161, // 131: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	162, // 132: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 133: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	134, // [134:134] is the sub-list for method output_type
+	134, // [134:134] is the sub-list for method input_type
+	134, // [134:134] is the sub-list for extension type_name
+	134, // [134:134] is the sub-list for extension extendee
+	0,   // [0:134] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }

@@ -246,6 +246,10 @@ const (
 	MailboxesUpdateProcedure = "/flow.v1.Mailboxes/Update"
 	// ActorsListProcedure is the fully-qualified name of the Actors's List RPC.
 	ActorsListProcedure = "/flow.v1.Actors/List"
+	// ActorsFindProcedure is the fully-qualified name of the Actors's Find RPC.
+	ActorsFindProcedure = "/flow.v1.Actors/Find"
+	// ActorsPruneIndexesProcedure is the fully-qualified name of the Actors's PruneIndexes RPC.
+	ActorsPruneIndexesProcedure = "/flow.v1.Actors/PruneIndexes"
 	// ActorsGetProcedure is the fully-qualified name of the Actors's Get RPC.
 	ActorsGetProcedure = "/flow.v1.Actors/Get"
 	// ActorsReadMapProcedure is the fully-qualified name of the Actors's ReadMap RPC.
@@ -3148,6 +3152,11 @@ func (UnimplementedMailboxesHandler) Update(context.Context, *connect.Request[me
 type ActorsClient interface {
 	// Lists a class's actors, in no particular order. Only actors with stored state are listed.
 	List(context.Context, *connect.Request[messages.ListActorsRequest]) (*connect.Response[messages.ListActorsResponse], error)
+	// Lists actors by an indexed attribute, in the order of its value and their IDs. Fails with
+	// INVALID if the attribute has no index, and with UNAVAILABLE while the index is being built.
+	Find(context.Context, *connect.Request[messages.FindActorsRequest]) (*connect.Response[messages.ListActorsResponse], error)
+	// Drops the indexes that a processor's code no longer declares.
+	PruneIndexes(context.Context, *connect.Request[messages.PruneIndexesRequest]) (*connect.Response[messages.PruneIndexesResponse], error)
 	// Returns an actor's state, mailbox and reminders. Any actor ID is valid. If the actor has never
 	// been called, its state is empty.
 	Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
@@ -3178,6 +3187,18 @@ func NewActorsClient(httpClient connect.HTTPClient, baseURL string, opts ...conn
 			httpClient,
 			baseURL+ActorsListProcedure,
 			connect.WithSchema(actorsMethods.ByName("List")),
+			connect.WithClientOptions(opts...),
+		),
+		find: connect.NewClient[messages.FindActorsRequest, messages.ListActorsResponse](
+			httpClient,
+			baseURL+ActorsFindProcedure,
+			connect.WithSchema(actorsMethods.ByName("Find")),
+			connect.WithClientOptions(opts...),
+		),
+		pruneIndexes: connect.NewClient[messages.PruneIndexesRequest, messages.PruneIndexesResponse](
+			httpClient,
+			baseURL+ActorsPruneIndexesProcedure,
+			connect.WithSchema(actorsMethods.ByName("PruneIndexes")),
 			connect.WithClientOptions(opts...),
 		),
 		get: connect.NewClient[messages.GetActorRequest, messages.ActorInfo](
@@ -3215,17 +3236,29 @@ func NewActorsClient(httpClient connect.HTTPClient, baseURL string, opts ...conn
 
 // actorsClient implements ActorsClient.
 type actorsClient struct {
-	list    *connect.Client[messages.ListActorsRequest, messages.ListActorsResponse]
-	get     *connect.Client[messages.GetActorRequest, messages.ActorInfo]
-	readMap *connect.Client[messages.ReadMapRequest, messages.MapPage]
-	watch   *connect.Client[messages.WatchActorRequest, messages.WatchActorResponse]
-	set     *connect.Client[messages.SetActorRequest, messages.ActorInfo]
-	delete  *connect.Client[messages.DeleteActorRequest, messages.ActorInfo]
+	list         *connect.Client[messages.ListActorsRequest, messages.ListActorsResponse]
+	find         *connect.Client[messages.FindActorsRequest, messages.ListActorsResponse]
+	pruneIndexes *connect.Client[messages.PruneIndexesRequest, messages.PruneIndexesResponse]
+	get          *connect.Client[messages.GetActorRequest, messages.ActorInfo]
+	readMap      *connect.Client[messages.ReadMapRequest, messages.MapPage]
+	watch        *connect.Client[messages.WatchActorRequest, messages.WatchActorResponse]
+	set          *connect.Client[messages.SetActorRequest, messages.ActorInfo]
+	delete       *connect.Client[messages.DeleteActorRequest, messages.ActorInfo]
 }
 
 // List calls flow.v1.Actors.List.
 func (c *actorsClient) List(ctx context.Context, req *connect.Request[messages.ListActorsRequest]) (*connect.Response[messages.ListActorsResponse], error) {
 	return c.list.CallUnary(ctx, req)
+}
+
+// Find calls flow.v1.Actors.Find.
+func (c *actorsClient) Find(ctx context.Context, req *connect.Request[messages.FindActorsRequest]) (*connect.Response[messages.ListActorsResponse], error) {
+	return c.find.CallUnary(ctx, req)
+}
+
+// PruneIndexes calls flow.v1.Actors.PruneIndexes.
+func (c *actorsClient) PruneIndexes(ctx context.Context, req *connect.Request[messages.PruneIndexesRequest]) (*connect.Response[messages.PruneIndexesResponse], error) {
+	return c.pruneIndexes.CallUnary(ctx, req)
 }
 
 // Get calls flow.v1.Actors.Get.
@@ -3257,6 +3290,11 @@ func (c *actorsClient) Delete(ctx context.Context, req *connect.Request[messages
 type ActorsHandler interface {
 	// Lists a class's actors, in no particular order. Only actors with stored state are listed.
 	List(context.Context, *connect.Request[messages.ListActorsRequest]) (*connect.Response[messages.ListActorsResponse], error)
+	// Lists actors by an indexed attribute, in the order of its value and their IDs. Fails with
+	// INVALID if the attribute has no index, and with UNAVAILABLE while the index is being built.
+	Find(context.Context, *connect.Request[messages.FindActorsRequest]) (*connect.Response[messages.ListActorsResponse], error)
+	// Drops the indexes that a processor's code no longer declares.
+	PruneIndexes(context.Context, *connect.Request[messages.PruneIndexesRequest]) (*connect.Response[messages.PruneIndexesResponse], error)
 	// Returns an actor's state, mailbox and reminders. Any actor ID is valid. If the actor has never
 	// been called, its state is empty.
 	Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error)
@@ -3283,6 +3321,18 @@ func NewActorsHandler(svc ActorsHandler, opts ...connect.HandlerOption) (string,
 		ActorsListProcedure,
 		svc.List,
 		connect.WithSchema(actorsMethods.ByName("List")),
+		connect.WithHandlerOptions(opts...),
+	)
+	actorsFindHandler := connect.NewUnaryHandler(
+		ActorsFindProcedure,
+		svc.Find,
+		connect.WithSchema(actorsMethods.ByName("Find")),
+		connect.WithHandlerOptions(opts...),
+	)
+	actorsPruneIndexesHandler := connect.NewUnaryHandler(
+		ActorsPruneIndexesProcedure,
+		svc.PruneIndexes,
+		connect.WithSchema(actorsMethods.ByName("PruneIndexes")),
 		connect.WithHandlerOptions(opts...),
 	)
 	actorsGetHandler := connect.NewUnaryHandler(
@@ -3319,6 +3369,10 @@ func NewActorsHandler(svc ActorsHandler, opts ...connect.HandlerOption) (string,
 		switch r.URL.Path {
 		case ActorsListProcedure:
 			actorsListHandler.ServeHTTP(w, r)
+		case ActorsFindProcedure:
+			actorsFindHandler.ServeHTTP(w, r)
+		case ActorsPruneIndexesProcedure:
+			actorsPruneIndexesHandler.ServeHTTP(w, r)
 		case ActorsGetProcedure:
 			actorsGetHandler.ServeHTTP(w, r)
 		case ActorsReadMapProcedure:
@@ -3340,6 +3394,14 @@ type UnimplementedActorsHandler struct{}
 
 func (UnimplementedActorsHandler) List(context.Context, *connect.Request[messages.ListActorsRequest]) (*connect.Response[messages.ListActorsResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.List is not implemented"))
+}
+
+func (UnimplementedActorsHandler) Find(context.Context, *connect.Request[messages.FindActorsRequest]) (*connect.Response[messages.ListActorsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.Find is not implemented"))
+}
+
+func (UnimplementedActorsHandler) PruneIndexes(context.Context, *connect.Request[messages.PruneIndexesRequest]) (*connect.Response[messages.PruneIndexesResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.PruneIndexes is not implemented"))
 }
 
 func (UnimplementedActorsHandler) Get(context.Context, *connect.Request[messages.GetActorRequest]) (*connect.Response[messages.ActorInfo], error) {

@@ -10,7 +10,10 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-const reading = "read settings of"
+const (
+	reading    = "read settings of"
+	notLiteral = "the value must be a literal, because spawn reads the module without running it"
+)
 
 // notOfSocket lists the arguments of decorators that do not set a field of the socket.
 var notOfSocket = []string{"binary", "convert", "name"}
@@ -20,8 +23,11 @@ var notOfSocket = []string{"binary", "convert", "name"}
 func Declared(f *messages.Function) (*messages.Socket, []string, error) {
 	socket, paths := &messages.Socket{}, []string{}
 	earlier := map[string]*messages.Setting{} // by field
+	if _, err := Indexes(f.GetName(), f.GetKind(), f.GetSettings()); err != nil {
+		return nil, nil, err
+	}
 	for _, written := range f.GetSettings() {
-		if slices.Contains(notOfSocket, written.Name) {
+		if slices.Contains(notOfSocket, written.Name) || IsOfIndex(written) {
 			continue
 		}
 		s, value, err := read(f.Name, written)
@@ -51,7 +57,7 @@ func read(function string, written *messages.Setting) (s Setting, value protoref
 	case at < 0:
 		return s, value, refuse(function, written, "unknown setting").WithHint("valid settings are: %s", strings.Join(namesInCode(), ", "))
 	case written.Unread:
-		return s, value, refuse(function, written, "the value must be a literal, because spawn reads the module without running it").
+		return s, value, refuse(function, written, notLiteral).
 			WithHint(`for example: retries=3, retry_delay="5m", no_retry=[ValueError]`)
 	}
 	if value, err = Socket[at].parse(written.Value); err != nil {
@@ -65,7 +71,7 @@ func refuse(function string, written *messages.Setting, reason string) *messages
 }
 
 func namesInCode() []string {
-	names := slices.Clone(notOfSocket)
+	names := append(slices.Clone(notOfSocket), index, unique)
 	for _, s := range Socket {
 		if s.InCode {
 			names = append(names, s.Name)
@@ -76,7 +82,7 @@ func namesInCode() []string {
 }
 
 // Resolve moves the settings of a manifest's functions, which workers report as text, into the
-// sockets that call those functions.
+// sockets that call those functions. The settings of indexes stay with the functions.
 func Resolve(m *messages.Manifest) error {
 	declared := map[string]*messages.Socket{}
 	for _, f := range m.Functions {
@@ -84,7 +90,7 @@ func Resolve(m *messages.Manifest) error {
 		if err != nil {
 			return err
 		}
-		declared[f.Name], f.Settings = socket, nil
+		declared[f.Name], f.Settings = socket, OfIndexes(f.Settings)
 	}
 	for _, s := range m.Sockets {
 		if socket := declared[s.Socket.GetFunction()]; socket != nil && s.Socket != nil {

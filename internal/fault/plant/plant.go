@@ -189,6 +189,11 @@ const (
 	QuotaRaisedEarly Bug = "quota-raised-early" // a processor gets quota that another processor's running calls still use
 )
 
+// Bugs in the indexes of actors.
+const (
+	StaleIndexEntry Bug = "stale-index-entry" // a write during a build leaves the entry that the build has made
+)
+
 // Bugs in wide slots.
 const (
 	SecondLeaseForgotten Bug = "second-lease-forgotten" // the loss of a wide slot does not queue its second call again

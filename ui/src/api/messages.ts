@@ -93,6 +93,8 @@ export interface Methods {
   "Mailboxes/List": { request: ListMailboxesRequest; response: ListMailboxesResponse };
   "Mailboxes/Update": { request: UpdateMailboxRequest; response: Mailbox };
   "Actors/List": { request: ListActorsRequest; response: ListActorsResponse };
+  "Actors/Find": { request: FindActorsRequest; response: ListActorsResponse };
+  "Actors/PruneIndexes": { request: PruneIndexesRequest; response: PruneIndexesResponse };
   "Actors/Get": { request: GetActorRequest; response: ActorInfo };
   "Actors/ReadMap": { request: ReadMapRequest; response: MapPage };
   "Actors/Watch": { request: WatchActorRequest; response: WatchActorResponse };
@@ -2331,6 +2333,7 @@ export interface ListActorsResponse {
   actors?: ActorInfo[];
   nextPageToken?: string;
   total?: string;
+  indexes?: IndexInfo[];
 }
 
 export interface ActorInfo {
@@ -2345,6 +2348,7 @@ export interface ActorInfo {
   mailbox?: Mailbox;
   reminders?: ReminderInfo[];
   maps?: MapInfo[];
+  indexValue?: string;
 }
 
 export interface ReminderInfo {
@@ -2358,6 +2362,42 @@ export interface MapInfo {
   name?: string;
   entries?: string;
   size?: string;
+}
+
+export interface IndexInfo {
+  attribute?: string;
+  unique?: boolean;
+  defaultValue?: string;
+  building?: boolean;
+  progress?: string;
+  undeclared?: boolean;
+}
+
+export interface FindActorsRequest {
+  class?: string;
+  where?: ActorFilter;
+  rows?: number;
+  pageToken?: string;
+  state?: boolean;
+  reverse?: boolean;
+  duplicates?: boolean;
+}
+
+export interface ActorFilter {
+  attribute?: string;
+  equals?: string;
+  start?: string;
+  stop?: string;
+  excludeStart?: boolean;
+  includeStop?: boolean;
+}
+
+export interface PruneIndexesRequest {
+  processor?: string;
+}
+
+export interface PruneIndexesResponse {
+  dropped?: string[];
 }
 
 export interface GetActorRequest {
