@@ -4370,6 +4370,168 @@ func (x *RewindResponse) GetJournal() *Journal {
 	return nil
 }
 
+type RepairCallsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The IDs of up to 256 durable calls.
+	Ids   []string `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`
+	Owner string   `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`
+	// How long to wait for the rewinds, in milliseconds. If 0, waits until the client disconnects.
+	Timeout int64 `protobuf:"varint,3,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// The name of a socket or a step.
+	Step string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
+	// A release label, a version, or at least 7 characters of a commit's hash.
+	Code string `protobuf:"bytes,5,opt,name=code,proto3" json:"code,omitempty"`
+	// The socket or step from which the work is repeated. By default, it is the first request of `step`
+	// that ran on `code`. It cannot be later than that request.
+	From string `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`
+	// If true, a call that compensated is repaired even if it keeps earlier children.
+	AllowCompensated bool `protobuf:"varint,7,opt,name=allow_compensated,json=allowCompensated,proto3" json:"allow_compensated,omitempty"`
+	// If true, only returns what would happen.
+	DryRun bool `protobuf:"varint,8,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// An idempotency key. A resent request reports the calls that it has repaired before as repaired.
+	Key           string `protobuf:"bytes,9,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepairCallsRequest) Reset() {
+	*x = RepairCallsRequest{}
+	mi := &file_messages_api_proto_msgTypes[56]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepairCallsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepairCallsRequest) ProtoMessage() {}
+
+func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[56]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepairCallsRequest.ProtoReflect.Descriptor instead.
+func (*RepairCallsRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{56}
+}
+
+func (x *RepairCallsRequest) GetIds() []string {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *RepairCallsRequest) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *RepairCallsRequest) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+func (x *RepairCallsRequest) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *RepairCallsRequest) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *RepairCallsRequest) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *RepairCallsRequest) GetAllowCompensated() bool {
+	if x != nil {
+		return x.AllowCompensated
+	}
+	return false
+}
+
+func (x *RepairCallsRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
+func (x *RepairCallsRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+type RepairCallsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each ID, in the same order.
+	Calls         []*RepairedCall `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepairCallsResponse) Reset() {
+	*x = RepairCallsResponse{}
+	mi := &file_messages_api_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepairCallsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepairCallsResponse) ProtoMessage() {}
+
+func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepairCallsResponse.ProtoReflect.Descriptor instead.
+func (*RepairCallsResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *RepairCallsResponse) GetCalls() []*RepairedCall {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
 // The status of a durable call, and one page of the turns in its journal. If the function has
 // restarted itself with `continue_as_new`, the journal begins at the latest restart.
 type Journal struct {
@@ -4422,7 +4584,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4434,7 +4596,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[56]
+	mi := &file_messages_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4447,7 +4609,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{56}
+	return file_messages_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -4612,7 +4774,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4624,7 +4786,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[57]
+	mi := &file_messages_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4637,7 +4799,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{57}
+	return file_messages_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -4699,14 +4861,16 @@ type Recording struct {
 	// The version of the replay rules. 0 means 1.
 	Version uint32 `protobuf:"varint,14,opt,name=version,proto3" json:"version,omitempty"`
 	// The interpreter that ran the first turn, such as `python 3.11`.
-	Runtime       string `protobuf:"bytes,15,opt,name=runtime,proto3" json:"runtime,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Runtime string `protobuf:"bytes,15,opt,name=runtime,proto3" json:"runtime,omitempty"`
+	// Whether `patched` is true in a new turn, which needs feature level 13.
+	RecordsPatches bool `protobuf:"varint,610,opt,name=records_patches,json=recordsPatches,proto3" json:"records_patches,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4718,7 +4882,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[58]
+	mi := &file_messages_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4731,7 +4895,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{58}
+	return file_messages_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -4846,6 +5010,13 @@ func (x *Recording) GetRuntime() string {
 	return ""
 }
 
+func (x *Recording) GetRecordsPatches() bool {
+	if x != nil {
+		return x.RecordsPatches
+	}
+	return false
+}
+
 type GetRecordedProcessorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The processor's name or ID.
@@ -4856,7 +5027,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4868,7 +5039,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[59]
+	mi := &file_messages_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4881,7 +5052,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{59}
+	return file_messages_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -4916,7 +5087,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4928,7 +5099,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[60]
+	mi := &file_messages_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4941,7 +5112,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{60}
+	return file_messages_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -5007,7 +5178,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5019,7 +5190,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[61]
+	mi := &file_messages_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5032,7 +5203,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{61}
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -5077,7 +5248,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5089,7 +5260,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[62]
+	mi := &file_messages_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5102,7 +5273,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{62}
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -5140,7 +5311,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5152,7 +5323,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5165,7 +5336,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -5201,7 +5372,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5213,7 +5384,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5226,7 +5397,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -5292,7 +5463,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5304,7 +5475,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5317,7 +5488,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -5465,7 +5636,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5477,7 +5648,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5490,7 +5661,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -5573,7 +5744,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5585,7 +5756,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5598,7 +5769,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -5716,7 +5887,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5728,7 +5899,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5741,7 +5912,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -5792,7 +5963,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5804,7 +5975,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5817,7 +5988,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -5855,7 +6026,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5867,7 +6038,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5880,7 +6051,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -5914,7 +6085,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5926,7 +6097,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5939,7 +6110,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -5975,7 +6146,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5987,7 +6158,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6000,7 +6171,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SendResult) GetId() string {
@@ -6056,7 +6227,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6068,7 +6239,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6081,7 +6252,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -6113,7 +6284,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6125,7 +6296,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6138,7 +6309,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *WaitItem) GetId() string {
@@ -6172,7 +6343,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6184,7 +6355,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6197,7 +6368,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -6221,7 +6392,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6233,7 +6404,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6246,7 +6417,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -6294,7 +6465,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6306,7 +6477,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6319,7 +6490,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -6392,7 +6563,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6404,7 +6575,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6417,7 +6588,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -6460,7 +6631,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6472,7 +6643,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6485,7 +6656,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -6517,7 +6688,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6529,7 +6700,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6542,7 +6713,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -6586,7 +6757,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6598,7 +6769,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6611,7 +6782,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -6671,7 +6842,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6683,7 +6854,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6696,7 +6867,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Gate) GetSocket() string {
@@ -6774,7 +6945,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6786,7 +6957,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6799,7 +6970,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -6849,7 +7020,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6861,7 +7032,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6874,7 +7045,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -6910,7 +7081,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6922,7 +7093,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6935,7 +7106,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -6983,7 +7154,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6995,7 +7166,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7008,7 +7179,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -7039,7 +7210,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7051,7 +7222,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7064,7 +7235,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -7116,7 +7287,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7128,7 +7299,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7141,7 +7312,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -7184,7 +7355,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7196,7 +7367,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7209,7 +7380,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -7257,7 +7428,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7269,7 +7440,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7282,7 +7453,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -7306,7 +7477,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7318,7 +7489,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7331,7 +7502,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -7366,7 +7537,7 @@ type RetryCallsRequest struct {
 
 func (x *RetryCallsRequest) Reset() {
 	*x = RetryCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7378,7 +7549,7 @@ func (x *RetryCallsRequest) String() string {
 func (*RetryCallsRequest) ProtoMessage() {}
 
 func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7391,7 +7562,7 @@ func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsRequest.ProtoReflect.Descriptor instead.
 func (*RetryCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RetryCallsRequest) GetIds() []string {
@@ -7427,7 +7598,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7439,7 +7610,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7452,7 +7623,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *EraseRequest) GetIds() []string {
@@ -7502,7 +7673,7 @@ type ListErasuresRequest struct {
 
 func (x *ListErasuresRequest) Reset() {
 	*x = ListErasuresRequest{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7514,7 +7685,7 @@ func (x *ListErasuresRequest) String() string {
 func (*ListErasuresRequest) ProtoMessage() {}
 
 func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7527,7 +7698,7 @@ func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresRequest.ProtoReflect.Descriptor instead.
 func (*ListErasuresRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *ListErasuresRequest) GetRows() int32 {
@@ -7555,7 +7726,7 @@ type ListErasuresResponse struct {
 
 func (x *ListErasuresResponse) Reset() {
 	*x = ListErasuresResponse{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7567,7 +7738,7 @@ func (x *ListErasuresResponse) String() string {
 func (*ListErasuresResponse) ProtoMessage() {}
 
 func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7580,7 +7751,7 @@ func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresResponse.ProtoReflect.Descriptor instead.
 func (*ListErasuresResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ListErasuresResponse) GetErasures() []*Erasure {
@@ -7637,7 +7808,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7649,7 +7820,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7662,7 +7833,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Erasure) GetId() uint64 {
@@ -7787,7 +7958,7 @@ type RetryCallsResponse struct {
 
 func (x *RetryCallsResponse) Reset() {
 	*x = RetryCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7799,7 +7970,7 @@ func (x *RetryCallsResponse) String() string {
 func (*RetryCallsResponse) ProtoMessage() {}
 
 func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7812,7 +7983,7 @@ func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
 func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
@@ -7836,7 +8007,7 @@ type RetriedCall struct {
 
 func (x *RetriedCall) Reset() {
 	*x = RetriedCall{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7848,7 +8019,7 @@ func (x *RetriedCall) String() string {
 func (*RetriedCall) ProtoMessage() {}
 
 func (x *RetriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7861,7 +8032,7 @@ func (x *RetriedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
 func (*RetriedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *RetriedCall) GetId() string {
@@ -8015,14 +8186,16 @@ type CallInfo struct {
 	// The artifacts of the last attempt, as a JSON object that maps names to blob handles.
 	Artifacts string `protobuf:"bytes,220,opt,name=artifacts,proto3" json:"artifacts,omitempty"`
 	// The settings that the call or its workflow step overrides. Unset if there are none.
-	Policy        *StepPolicy `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`
+	Policy *StepPolicy `protobuf:"bytes,120,opt,name=policy,proto3" json:"policy,omitempty"`
+	// If a repair has rerun this failed call, the ID of the call that its idempotency key now leads to.
+	RepairedAs    string `protobuf:"bytes,610,opt,name=repaired_as,json=repairedAs,proto3" json:"repaired_as,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8034,7 +8207,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8047,7 +8220,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *CallInfo) GetId() string {
@@ -8470,6 +8643,13 @@ func (x *CallInfo) GetPolicy() *StepPolicy {
 	return nil
 }
 
+func (x *CallInfo) GetRepairedAs() string {
+	if x != nil {
+		return x.RepairedAs
+	}
+	return ""
+}
+
 type ListDeadRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Filters by socket name or ID.
@@ -8489,7 +8669,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8501,7 +8681,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8514,7 +8694,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -8563,7 +8743,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8575,7 +8755,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8588,7 +8768,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -8626,7 +8806,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8638,7 +8818,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8651,7 +8831,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -8698,7 +8878,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8710,7 +8890,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8723,7 +8903,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -8744,7 +8924,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8756,7 +8936,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8769,7 +8949,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -8802,7 +8982,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8814,7 +8994,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8827,7 +9007,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -8868,7 +9048,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8880,7 +9060,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8893,7 +9073,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -8915,7 +9095,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8927,7 +9107,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8940,7 +9120,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -8971,7 +9151,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8983,7 +9163,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8996,7 +9176,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -9030,7 +9210,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9042,7 +9222,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9055,7 +9235,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -9082,7 +9262,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9094,7 +9274,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9107,7 +9287,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Redriven) GetId() string {
@@ -9148,7 +9328,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9160,7 +9340,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9173,7 +9353,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -9193,7 +9373,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9205,7 +9385,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9218,7 +9398,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -9283,7 +9463,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9295,7 +9475,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9308,7 +9488,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -9479,7 +9659,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9491,7 +9671,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9504,7 +9684,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Sight) GetOwner() string {
@@ -9563,7 +9743,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9575,7 +9755,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9588,7 +9768,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -9668,7 +9848,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9680,7 +9860,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9693,7 +9873,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -9798,7 +9978,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9810,7 +9990,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9823,7 +10003,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -9875,7 +10055,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9887,7 +10067,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9900,7 +10080,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -9951,7 +10131,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9963,7 +10143,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9976,7 +10156,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -9998,7 +10178,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10010,7 +10190,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10023,7 +10203,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -10049,7 +10229,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10061,7 +10241,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10074,7 +10254,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -10115,7 +10295,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10127,7 +10307,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10140,7 +10320,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -10229,7 +10409,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10241,7 +10421,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10254,7 +10434,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -10301,7 +10481,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10313,7 +10493,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10326,7 +10506,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -10399,7 +10579,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10411,7 +10591,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10424,7 +10604,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -10560,7 +10740,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10572,7 +10752,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10585,7 +10765,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -10669,7 +10849,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10681,7 +10861,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10694,7 +10874,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -10747,7 +10927,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10759,7 +10939,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10772,7 +10952,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -10824,7 +11004,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10836,7 +11016,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10849,7 +11029,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -10902,7 +11082,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10914,7 +11094,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10927,7 +11107,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -10959,7 +11139,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10971,7 +11151,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10984,7 +11164,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -11037,7 +11217,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11049,7 +11229,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11062,7 +11242,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Project) GetFile() string {
@@ -11127,7 +11307,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11139,7 +11319,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11152,7 +11332,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -11210,7 +11390,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11222,7 +11402,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11235,7 +11415,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -11281,7 +11461,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11293,7 +11473,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11306,7 +11486,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -11393,7 +11573,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11405,7 +11585,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11418,7 +11598,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -11454,7 +11634,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11466,7 +11646,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11479,7 +11659,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -11515,7 +11695,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11527,7 +11707,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11540,7 +11720,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -11590,7 +11770,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11602,7 +11782,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11615,7 +11795,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -11681,7 +11861,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11693,7 +11873,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11706,7 +11886,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -11888,7 +12068,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11900,7 +12080,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11913,7 +12093,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -12021,7 +12201,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12033,7 +12213,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12046,7 +12226,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -12114,7 +12294,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12126,7 +12306,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12139,7 +12319,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -12289,7 +12469,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12301,7 +12481,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12314,7 +12494,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -12385,7 +12565,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12397,7 +12577,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12410,7 +12590,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -12456,7 +12636,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12468,7 +12648,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12481,7 +12661,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 type NetworkInfo struct {
@@ -12532,7 +12712,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12544,7 +12724,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12557,7 +12737,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -12734,7 +12914,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12746,7 +12926,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12759,7 +12939,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -12808,7 +12988,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12820,7 +13000,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12833,7 +13013,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -12907,7 +13087,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12919,7 +13099,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12932,7 +13112,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -13050,7 +13230,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13062,7 +13242,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13075,7 +13255,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -13130,7 +13310,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13142,7 +13322,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13155,7 +13335,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Explanation) GetId() string {
@@ -13294,7 +13474,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13306,7 +13486,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13319,7 +13499,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -13381,7 +13561,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13393,7 +13573,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13406,7 +13586,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Notice) GetChannel() string {
@@ -13519,7 +13699,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13531,7 +13711,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13544,7 +13724,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -13571,7 +13751,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13583,7 +13763,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13596,7 +13776,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -13625,7 +13805,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13637,7 +13817,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13650,7 +13830,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -13696,7 +13876,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13708,7 +13888,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13721,7 +13901,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -13780,7 +13960,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13792,7 +13972,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13805,7 +13985,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -13848,7 +14028,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13860,7 +14040,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13873,7 +14053,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -13933,7 +14113,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13945,7 +14125,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13958,7 +14138,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -13995,7 +14175,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14007,7 +14187,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14020,7 +14200,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -14047,7 +14227,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14059,7 +14239,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14072,7 +14252,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -14099,7 +14279,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14111,7 +14291,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14124,7 +14304,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -14142,7 +14322,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14154,7 +14334,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14167,7 +14347,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 type ResumeRequest struct {
@@ -14178,7 +14358,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14190,7 +14370,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14203,7 +14383,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 type FinishUpgradeRequest struct {
@@ -14214,7 +14394,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14226,7 +14406,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14239,7 +14419,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 type LoginRequest struct {
@@ -14262,7 +14442,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14274,7 +14454,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14287,7 +14467,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -14340,7 +14520,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14352,7 +14532,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14365,7 +14545,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -14381,7 +14561,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14393,7 +14573,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14406,7 +14586,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -14436,7 +14616,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14448,7 +14628,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14461,7 +14641,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -14495,7 +14675,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14507,7 +14687,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14520,7 +14700,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Credential) GetToken() string {
@@ -14559,7 +14739,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14571,7 +14751,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14584,7 +14764,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 type Identity struct {
@@ -14611,7 +14791,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14623,7 +14803,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14636,7 +14816,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Identity) GetUser() string {
@@ -14709,7 +14889,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14721,7 +14901,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14734,7 +14914,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -14770,7 +14950,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14782,7 +14962,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14795,7 +14975,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -14842,7 +15022,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14854,7 +15034,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14867,7 +15047,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -14935,7 +15115,7 @@ type CreateScopedTokenRequest struct {
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14947,7 +15127,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14960,7 +15140,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -15024,7 +15204,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15036,7 +15216,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15049,7 +15229,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -15077,7 +15257,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15089,7 +15269,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15102,7 +15282,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -15131,7 +15311,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15143,7 +15323,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15156,7 +15336,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -15181,7 +15361,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15193,7 +15373,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15206,7 +15386,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -15231,7 +15411,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15243,7 +15423,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15256,7 +15436,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -15316,7 +15496,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15328,7 +15508,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15341,7 +15521,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -15385,7 +15565,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15397,7 +15577,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15410,7 +15590,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -15447,7 +15627,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15459,7 +15639,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15472,7 +15652,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -15528,7 +15708,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15540,7 +15720,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15553,7 +15733,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -15578,7 +15758,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15590,7 +15770,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15603,7 +15783,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 type RotateResponse struct {
@@ -15618,7 +15798,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15630,7 +15810,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15643,7 +15823,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -15670,7 +15850,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15682,7 +15862,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15695,7 +15875,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -15717,7 +15897,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15729,7 +15909,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15742,7 +15922,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -15771,7 +15951,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15783,7 +15963,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15796,7 +15976,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -15822,7 +16002,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15834,7 +16014,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15847,7 +16027,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -15869,7 +16049,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15881,7 +16061,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15894,7 +16074,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -15921,7 +16101,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15933,7 +16113,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15946,7 +16126,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -15978,7 +16158,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15990,7 +16170,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16003,7 +16183,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -16091,7 +16271,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16103,7 +16283,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16116,7 +16296,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -16251,7 +16431,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16263,7 +16443,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16276,7 +16456,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -16310,7 +16490,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16322,7 +16502,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16335,7 +16515,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -16374,7 +16554,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16386,7 +16566,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16399,7 +16579,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -16421,7 +16601,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16433,7 +16613,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16446,7 +16626,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -16506,7 +16686,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16518,7 +16698,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16531,7 +16711,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -16597,7 +16777,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16609,7 +16789,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16622,7 +16802,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -16659,7 +16839,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16671,7 +16851,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16684,7 +16864,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -16722,7 +16902,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16734,7 +16914,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16747,7 +16927,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -16798,7 +16978,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16810,7 +16990,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16823,7 +17003,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -16901,7 +17081,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16913,7 +17093,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16926,7 +17106,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -16994,7 +17174,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17006,7 +17186,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17019,7 +17199,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -17092,7 +17272,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17104,7 +17284,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17117,7 +17297,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -17153,7 +17333,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17165,7 +17345,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17178,7 +17358,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -17209,7 +17389,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17221,7 +17401,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17234,7 +17414,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -17266,7 +17446,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17278,7 +17458,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17291,7 +17471,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 type DescribeResponse struct {
@@ -17303,7 +17483,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17315,7 +17495,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17328,7 +17508,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -17350,7 +17530,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17362,7 +17542,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17375,7 +17555,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *TableInfo) GetName() string {
@@ -17414,7 +17594,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17426,7 +17606,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17439,7 +17619,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -17480,7 +17660,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17492,7 +17672,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17505,7 +17685,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -17528,7 +17708,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17540,7 +17720,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17553,7 +17733,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -17591,7 +17771,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17603,7 +17783,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17616,7 +17796,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -17662,7 +17842,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17674,7 +17854,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17687,7 +17867,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -17754,7 +17934,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17766,7 +17946,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17779,7 +17959,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 type ListFlowsResponse struct {
@@ -17793,7 +17973,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17805,7 +17985,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17818,7 +17998,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -17853,7 +18033,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17865,7 +18045,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17878,7 +18058,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -17929,7 +18109,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17941,7 +18121,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17954,7 +18134,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -17981,7 +18161,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17993,7 +18173,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18006,7 +18186,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -18026,7 +18206,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18038,7 +18218,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18051,7 +18231,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -18074,7 +18254,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18086,7 +18266,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18099,7 +18279,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Commit) GetHash() string {
@@ -18147,7 +18327,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18159,7 +18339,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18172,7 +18352,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -18213,7 +18393,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18225,7 +18405,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18238,7 +18418,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -18264,7 +18444,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18276,7 +18456,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18289,7 +18469,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -18330,7 +18510,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18342,7 +18522,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18355,7 +18535,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -18373,7 +18553,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18385,7 +18565,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18398,7 +18578,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 type ListRepositoriesResponse struct {
@@ -18411,7 +18591,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18423,7 +18603,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18436,7 +18616,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -18456,7 +18636,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18468,7 +18648,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18481,7 +18661,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -18499,7 +18679,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18511,7 +18691,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18524,7 +18704,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 type ListVersionsRequest struct {
@@ -18538,7 +18718,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18550,7 +18730,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18563,7 +18743,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -18590,7 +18770,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18602,7 +18782,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18615,7 +18795,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -18636,7 +18816,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18648,7 +18828,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18661,7 +18841,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -18692,7 +18872,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18704,7 +18884,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18717,7 +18897,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -18751,7 +18931,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18763,7 +18943,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18776,7 +18956,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -18796,7 +18976,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18808,7 +18988,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18821,7 +19001,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -18848,7 +19028,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18860,7 +19040,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18873,7 +19053,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -18914,7 +19094,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18926,7 +19106,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18939,7 +19119,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -19033,7 +19213,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19045,7 +19225,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19058,7 +19238,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *BlobShare) GetName() string {
@@ -19454,7 +19634,19 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x03key\x18\a \x01(\tR\x03key\"e\n" +
 	"\x0eRewindResponse\x12'\n" +
 	"\x04plan\x18\x01 \x01(\v2\x13.flow.v1.RewindPlanR\x04plan\x12*\n" +
-	"\ajournal\x18\x02 \x01(\v2\x10.flow.v1.JournalR\ajournal\"\xaf\x05\n" +
+	"\ajournal\x18\x02 \x01(\v2\x10.flow.v1.JournalR\ajournal\"\xea\x01\n" +
+	"\x12RepairCallsRequest\x12\x10\n" +
+	"\x03ids\x18\x01 \x03(\tR\x03ids\x12\x14\n" +
+	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x18\n" +
+	"\atimeout\x18\x03 \x01(\x03R\atimeout\x12\x12\n" +
+	"\x04step\x18\x04 \x01(\tR\x04step\x12\x12\n" +
+	"\x04code\x18\x05 \x01(\tR\x04code\x12\x12\n" +
+	"\x04from\x18\x06 \x01(\tR\x04from\x12+\n" +
+	"\x11allow_compensated\x18\a \x01(\bR\x10allowCompensated\x12\x17\n" +
+	"\adry_run\x18\b \x01(\bR\x06dryRun\x12\x10\n" +
+	"\x03key\x18\t \x01(\tR\x03key\"B\n" +
+	"\x13RepairCallsResponse\x12+\n" +
+	"\x05calls\x18\x01 \x03(\v2\x15.flow.v1.RepairedCallR\x05calls\"\xaf\x05\n" +
 	"\aJournal\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12#\n" +
 	"\x05turns\x18\x02 \x03(\v2\r.flow.v1.TurnR\x05turns\x12\x1b\n" +
@@ -19485,7 +19677,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x13GetRecordingRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1b\n" +
 	"\tfrom_turn\x18\x02 \x01(\x05R\bfromTurn\x12#\n" +
-	"\rexact_version\x18\x03 \x01(\bR\fexactVersion\"\xe7\x03\n" +
+	"\rexact_version\x18\x03 \x01(\bR\fexactVersion\"\x91\x04\n" +
 	"\tRecording\x12%\n" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x1c\n" +
 	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x1a\n" +
@@ -19506,7 +19698,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04seed\x18\f \x01(\fR\x04seed\x12\x14\n" +
 	"\x05round\x18\r \x01(\rR\x05round\x12\x18\n" +
 	"\aversion\x18\x0e \x01(\rR\aversion\x12\x18\n" +
-	"\aruntime\x18\x0f \x01(\tR\aruntime\";\n" +
+	"\aruntime\x18\x0f \x01(\tR\aruntime\x12(\n" +
+	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\";\n" +
 	"\x1bGetRecordedProcessorRequest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\"\xde\x01\n" +
 	"\x11RecordedProcessor\x12\x12\n" +
@@ -19743,7 +19936,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vRetriedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aretried\x18\x02 \x01(\bR\aretried\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xb9\r\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xdb\r\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -19815,7 +20008,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"maxRetries\x12\x17\n" +
 	"\x06hidden\x18\xd2\x01 \x01(\bR\x06hidden\x12\x1d\n" +
 	"\tartifacts\x18\xdc\x01 \x01(\tR\tartifacts\x12+\n" +
-	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policyB\t\n" +
+	"\x06policy\x18x \x01(\v2\x13.flow.v1.StepPolicyR\x06policy\x12 \n" +
+	"\vrepaired_as\x18\xe2\x04 \x01(\tR\n" +
+	"repairedAsB\t\n" +
 	"\a_resultB\t\n" +
 	"\a_output\"\x86\x01\n" +
 	"\x0fListDeadRequest\x12\x16\n" +
@@ -20750,11 +20945,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"\aReadMap\x12\x17.flow.v1.ReadMapRequest\x1a\x10.flow.v1.MapPage\x12@\n" +
 	"\x05Watch\x12\x1a.flow.v1.WatchActorRequest\x1a\x1b.flow.v1.WatchActorResponse\x123\n" +
 	"\x03Set\x12\x18.flow.v1.SetActorRequest\x1a\x12.flow.v1.ActorInfo\x129\n" +
-	"\x06Delete\x12\x1b.flow.v1.DeleteActorRequest\x1a\x12.flow.v1.ActorInfo2\xb0\x01\n" +
+	"\x06Delete\x12\x1b.flow.v1.DeleteActorRequest\x1a\x12.flow.v1.ActorInfo2\xf5\x01\n" +
 	"\bJournals\x123\n" +
 	"\x03Get\x12\x1a.flow.v1.GetJournalRequest\x1a\x10.flow.v1.Journal\x124\n" +
 	"\aUpgrade\x12\x17.flow.v1.UpgradeRequest\x1a\x10.flow.v1.Journal\x129\n" +
-	"\x06Rewind\x12\x16.flow.v1.RewindRequest\x1a\x17.flow.v1.RewindResponse2\x97\x01\n" +
+	"\x06Rewind\x12\x16.flow.v1.RewindRequest\x1a\x17.flow.v1.RewindResponse\x12C\n" +
+	"\x06Repair\x12\x1b.flow.v1.RepairCallsRequest\x1a\x1c.flow.v1.RepairCallsResponse2\x97\x01\n" +
 	"\n" +
 	"Recordings\x127\n" +
 	"\x03Get\x12\x1c.flow.v1.GetRecordingRequest\x1a\x12.flow.v1.Recording\x12P\n" +
@@ -20788,7 +20984,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 256)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 258)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -20847,252 +21043,255 @@ var file_messages_api_proto_goTypes = []any{
 	(*UpgradeRequest)(nil),              // 54: flow.v1.UpgradeRequest
 	(*RewindRequest)(nil),               // 55: flow.v1.RewindRequest
 	(*RewindResponse)(nil),              // 56: flow.v1.RewindResponse
-	(*Journal)(nil),                     // 57: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 58: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 59: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 60: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 61: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 62: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 63: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 64: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 65: flow.v1.Position
-	(*RunRequest)(nil),                  // 66: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 67: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 68: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 69: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 70: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 71: flow.v1.SendItem
-	(*SendResponse)(nil),                // 72: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 73: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 74: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 75: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 76: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 77: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 78: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 79: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 80: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 81: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 82: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 83: flow.v1.Gate
-	(*GateInput)(nil),                   // 84: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 85: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 86: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 87: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 88: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 89: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 90: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 91: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 92: flow.v1.CancelledCall
-	(*RetryCallsRequest)(nil),           // 93: flow.v1.RetryCallsRequest
-	(*EraseRequest)(nil),                // 94: flow.v1.EraseRequest
-	(*ListErasuresRequest)(nil),         // 95: flow.v1.ListErasuresRequest
-	(*ListErasuresResponse)(nil),        // 96: flow.v1.ListErasuresResponse
-	(*Erasure)(nil),                     // 97: flow.v1.Erasure
-	(*RetryCallsResponse)(nil),          // 98: flow.v1.RetryCallsResponse
-	(*RetriedCall)(nil),                 // 99: flow.v1.RetriedCall
-	(*CallInfo)(nil),                    // 100: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 101: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 102: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 103: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 104: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 105: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 106: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 107: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 108: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 109: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 110: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 111: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 112: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 113: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 114: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 115: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 116: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 117: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 118: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 119: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 120: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 121: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 122: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 123: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 124: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 125: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 126: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 127: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 128: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 129: flow.v1.ListResponse
-	(*ControlRequest)(nil),              // 130: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 131: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 132: flow.v1.InspectResponse
-	(*Project)(nil),                     // 133: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 134: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 135: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 136: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 137: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 138: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 139: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 140: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 141: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 142: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 143: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 144: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 145: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 146: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 147: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 148: flow.v1.NetworkInfo
-	(*ForeignServer)(nil),               // 149: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 150: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 151: flow.v1.GroupInfo
-	(*ExplainRequest)(nil),              // 152: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 153: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 154: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 155: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 156: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 157: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 158: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 159: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 160: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 161: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 162: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 163: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 164: flow.v1.BackupPiece
-	(*BackupKeptRequest)(nil),           // 165: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 166: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 167: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 168: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 169: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 170: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 171: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 172: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 173: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 174: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 175: flow.v1.Identity
-	(*CanRequest)(nil),                  // 176: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 177: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 178: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 179: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 180: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 181: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 182: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 183: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 184: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 185: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 186: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 187: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 188: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 189: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 190: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 191: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 192: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 193: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 194: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 195: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 196: flow.v1.ListSlotsResponse
-	(*NodeSlots)(nil),                   // 197: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 198: flow.v1.SlotInfo
-	(*GetHistoryRequest)(nil),           // 199: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 200: flow.v1.History
-	(*GetRatesRequest)(nil),             // 201: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 202: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 203: flow.v1.Minute
-	(*ExportRequest)(nil),               // 204: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 205: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 206: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 207: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 208: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 209: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 210: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 211: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 212: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 213: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 214: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 215: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 216: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 217: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 218: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 219: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 220: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 221: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 222: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 223: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 224: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 225: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 226: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 227: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 228: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 229: flow.v1.CommitFilesResponse
-	(*ReadRepositoryRequest)(nil),       // 230: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 231: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 232: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 233: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 234: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 235: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 236: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 237: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 238: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 239: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 240: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 241: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 242: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 243: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 244: flow.v1.BlobShare
-	nil,                                 // 245: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 246: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 247: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 248: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 249: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 250: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 251: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 252: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 253: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 254: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 255: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 256: flow.v1.Rates.SocketsEntry
-	(*MapRange)(nil),                    // 257: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 258: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 259: flow.v1.RewindPlan
-	(*Turn)(nil),                        // 260: flow.v1.Turn
-	(*TurnInput)(nil),                   // 261: flow.v1.TurnInput
-	(*Code)(nil),                        // 262: flow.v1.Code
-	(FunctionKind)(0),                   // 263: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 264: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 265: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 266: flow.v1.Arrival
-	(*Failure)(nil),                     // 267: flow.v1.Failure
-	(*Event)(nil),                       // 268: flow.v1.Event
-	(*Arguments)(nil),                   // 269: flow.v1.Arguments
-	(*Awaited)(nil),                     // 270: flow.v1.Awaited
-	(*Progress)(nil),                    // 271: flow.v1.Progress
-	(*Object)(nil),                      // 272: flow.v1.Object
-	(Kind)(0),                           // 273: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 274: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 275: flow.v1.Processor
-	(*Function)(nil),                    // 276: flow.v1.Function
-	(*Point)(nil),                       // 277: flow.v1.Point
-	(*BackupStatus)(nil),                // 278: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 279: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 280: flow.v1.SinkProgress
-	(*Audited)(nil),                     // 281: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 282: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 283: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 284: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 285: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 286: flow.v1.MapPage
+	(*RepairCallsRequest)(nil),          // 57: flow.v1.RepairCallsRequest
+	(*RepairCallsResponse)(nil),         // 58: flow.v1.RepairCallsResponse
+	(*Journal)(nil),                     // 59: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 60: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 61: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 62: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 63: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 64: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 65: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 66: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 67: flow.v1.Position
+	(*RunRequest)(nil),                  // 68: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 69: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 70: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 71: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 72: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 73: flow.v1.SendItem
+	(*SendResponse)(nil),                // 74: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 75: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 76: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 77: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 78: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 79: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 80: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 81: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 82: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 83: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 84: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 85: flow.v1.Gate
+	(*GateInput)(nil),                   // 86: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 87: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 88: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 89: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 90: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 91: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 92: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 93: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 94: flow.v1.CancelledCall
+	(*RetryCallsRequest)(nil),           // 95: flow.v1.RetryCallsRequest
+	(*EraseRequest)(nil),                // 96: flow.v1.EraseRequest
+	(*ListErasuresRequest)(nil),         // 97: flow.v1.ListErasuresRequest
+	(*ListErasuresResponse)(nil),        // 98: flow.v1.ListErasuresResponse
+	(*Erasure)(nil),                     // 99: flow.v1.Erasure
+	(*RetryCallsResponse)(nil),          // 100: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 101: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 102: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 103: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 104: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 105: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 106: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 107: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 108: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 109: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 110: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 111: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 112: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 113: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 114: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 115: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 116: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 117: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 118: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 119: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 120: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 121: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 122: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 123: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 124: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 125: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 126: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 127: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 128: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 129: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 130: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 131: flow.v1.ListResponse
+	(*ControlRequest)(nil),              // 132: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 133: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 134: flow.v1.InspectResponse
+	(*Project)(nil),                     // 135: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 136: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 137: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 138: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 139: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 140: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 141: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 142: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 143: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 144: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 145: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 146: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 147: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 148: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 149: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 150: flow.v1.NetworkInfo
+	(*ForeignServer)(nil),               // 151: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 152: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 153: flow.v1.GroupInfo
+	(*ExplainRequest)(nil),              // 154: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 155: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 156: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 157: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 158: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 159: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 160: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 161: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 162: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 163: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 164: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 165: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 166: flow.v1.BackupPiece
+	(*BackupKeptRequest)(nil),           // 167: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 168: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 169: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 170: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 171: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 172: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 173: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 174: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 175: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 176: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 177: flow.v1.Identity
+	(*CanRequest)(nil),                  // 178: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 179: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 180: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 181: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 182: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 183: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 184: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 185: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 186: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 187: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 188: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 189: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 190: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 191: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 192: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 193: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 194: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 195: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 196: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 197: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 198: flow.v1.ListSlotsResponse
+	(*NodeSlots)(nil),                   // 199: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 200: flow.v1.SlotInfo
+	(*GetHistoryRequest)(nil),           // 201: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 202: flow.v1.History
+	(*GetRatesRequest)(nil),             // 203: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 204: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 205: flow.v1.Minute
+	(*ExportRequest)(nil),               // 206: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 207: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 208: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 209: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 210: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 211: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 212: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 213: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 214: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 215: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 216: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 217: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 218: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 219: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 220: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 221: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 222: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 223: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 224: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 225: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 226: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 227: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 228: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 229: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 230: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 231: flow.v1.CommitFilesResponse
+	(*ReadRepositoryRequest)(nil),       // 232: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 233: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 234: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 235: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 236: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 237: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 238: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 239: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 240: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 241: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 242: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 243: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 244: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 245: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 246: flow.v1.BlobShare
+	nil,                                 // 247: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 248: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 249: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 250: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 251: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 252: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 253: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 254: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 255: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 256: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 257: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 258: flow.v1.Rates.SocketsEntry
+	(*MapRange)(nil),                    // 259: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 260: flow.v1.MapInfo
+	(*RewindPlan)(nil),                  // 261: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 262: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 263: flow.v1.Turn
+	(*TurnInput)(nil),                   // 264: flow.v1.TurnInput
+	(*Code)(nil),                        // 265: flow.v1.Code
+	(FunctionKind)(0),                   // 266: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 267: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 268: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 269: flow.v1.Arrival
+	(*Failure)(nil),                     // 270: flow.v1.Failure
+	(*Event)(nil),                       // 271: flow.v1.Event
+	(*Arguments)(nil),                   // 272: flow.v1.Arguments
+	(*Awaited)(nil),                     // 273: flow.v1.Awaited
+	(*Progress)(nil),                    // 274: flow.v1.Progress
+	(*Object)(nil),                      // 275: flow.v1.Object
+	(Kind)(0),                           // 276: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 277: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 278: flow.v1.Processor
+	(*Function)(nil),                    // 279: flow.v1.Function
+	(*Point)(nil),                       // 280: flow.v1.Point
+	(*BackupStatus)(nil),                // 281: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 282: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 283: flow.v1.SinkProgress
+	(*Audited)(nil),                     // 284: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 285: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 286: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 287: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 288: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 289: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	245, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	246, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	247, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	100, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	247, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	248, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	249, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	102, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	9,   // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	9,   // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	248, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	250, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	14,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	65,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	67,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
 	22,  // 9: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	23,  // 10: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	249, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
-	250, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	251, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	251, // 11: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	252, // 12: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	253, // 13: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	26,  // 14: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	27,  // 15: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	27,  // 16: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -21104,388 +21303,391 @@ var file_messages_api_proto_depIdxs = []int32{
 	51,  // 22: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
 	39,  // 23: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
 	40,  // 24: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	257, // 25: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	259, // 25: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
 	48,  // 26: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
 	35,  // 27: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
 	52,  // 28: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	258, // 29: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	259, // 30: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
-	57,  // 31: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	100, // 32: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	260, // 33: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	261, // 34: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	261, // 35: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	259, // 36: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	100, // 37: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	262, // 38: flow.v1.Recording.code:type_name -> flow.v1.Code
-	260, // 39: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	260, // 40: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	262, // 41: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	62,  // 42: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	263, // 43: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	252, // 44: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	264, // 45: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	65,  // 46: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	264, // 47: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	65,  // 48: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	71,  // 49: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	66,  // 50: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	68,  // 51: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	73,  // 52: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	265, // 53: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	65,  // 54: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	75,  // 55: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	77,  // 56: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	100, // 57: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	265, // 58: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	80,  // 59: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	65,  // 60: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	66,  // 61: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	81,  // 62: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	100, // 63: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	265, // 64: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	82,  // 65: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	84,  // 66: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	266, // 67: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	100, // 68: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	65,  // 69: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	92,  // 70: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	265, // 71: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	97,  // 72: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 73: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	99,  // 74: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	265, // 75: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	267, // 76: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	268, // 77: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	269, // 78: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	65,  // 79: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	270, // 80: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	271, // 81: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	263, // 82: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	264, // 83: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	103, // 84: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	100, // 85: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	253, // 86: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	108, // 87: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	265, // 88: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	111, // 89: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	265, // 90: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	65,  // 91: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	115, // 92: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	100, // 93: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	65,  // 94: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	118, // 95: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	66,  // 96: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	100, // 97: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	100, // 98: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	272, // 99: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	273, // 100: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	272, // 101: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	273, // 102: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	273, // 103: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	65,  // 104: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	272, // 105: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	65,  // 106: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	272, // 107: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	272, // 108: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	83,  // 109: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	274, // 110: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	127, // 111: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	273, // 112: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	65,  // 113: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	272, // 114: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	65,  // 115: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	275, // 116: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	276, // 117: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	133, // 118: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	141, // 119: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	254, // 120: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	144, // 121: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	146, // 122: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	145, // 123: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	153, // 124: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	84,  // 125: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	277, // 126: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	272, // 127: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	151, // 128: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	278, // 129: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	279, // 130: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	149, // 131: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	150, // 132: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	280, // 133: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	100, // 134: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	158, // 135: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	159, // 136: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	162, // 137: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	162, // 138: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	100, // 139: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	159, // 140: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	65,  // 141: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	185, // 142: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	186, // 143: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	186, // 144: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	273, // 145: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	281, // 146: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	197, // 147: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	198, // 148: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	255, // 149: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	203, // 150: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	217, // 151: flow.v1.History.rates:type_name -> flow.v1.Rates
-	206, // 152: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	65,  // 153: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	273, // 154: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	206, // 155: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	209, // 156: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	65,  // 157: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	273, // 158: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	210, // 159: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	215, // 160: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	216, // 161: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	256, // 162: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	220, // 163: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	223, // 164: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	282, // 165: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	227, // 166: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	283, // 167: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	284, // 168: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	285, // 169: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	239, // 170: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	241, // 171: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	277, // 172: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	244, // 173: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	244, // 174: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	244, // 175: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	66,  // 176: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	66,  // 177: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	68,  // 178: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	70,  // 179: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	74,  // 180: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	78,  // 181: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	81,  // 182: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	85,  // 183: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	86,  // 184: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	88,  // 185: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	114, // 186: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	117, // 187: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	120, // 188: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	89,  // 189: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	90,  // 190: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	93,  // 191: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	101, // 192: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	218, // 193: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	104, // 194: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	105, // 195: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	106, // 196: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	109, // 197: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	112, // 198: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	94,  // 199: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	95,  // 200: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	152, // 201: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	154, // 202: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	156, // 203: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	160, // 204: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 205: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	122, // 206: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	123, // 207: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	124, // 208: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	125, // 209: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	128, // 210: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	125, // 211: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	130, // 212: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	131, // 213: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	134, // 214: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	136, // 215: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	137, // 216: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	138, // 217: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	139, // 218: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	142, // 219: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	147, // 220: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	195, // 221: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	199, // 222: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	201, // 223: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	221, // 224: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	224, // 225: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	225, // 226: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	236, // 227: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	228, // 228: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	230, // 229: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	232, // 230: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	234, // 231: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	238, // 232: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	242, // 233: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	163, // 234: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	165, // 235: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	166, // 236: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	167, // 237: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	168, // 238: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	169, // 239: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	170, // 240: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	172, // 241: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	174, // 242: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	176, // 243: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	178, // 244: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	179, // 245: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	181, // 246: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	191, // 247: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	193, // 248: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	187, // 249: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	189, // 250: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	183, // 251: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	15,  // 252: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	16,  // 253: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	16,  // 254: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	17,  // 255: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	17,  // 256: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	18,  // 257: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	10,  // 258: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	7,   // 259: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	66,  // 260: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	12,  // 261: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	3,   // 262: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	5,   // 263: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	33,  // 264: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	36,  // 265: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	37,  // 266: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	41,  // 267: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	42,  // 268: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	44,  // 269: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	45,  // 270: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	46,  // 271: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	49,  // 272: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	50,  // 273: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	53,  // 274: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	54,  // 275: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	55,  // 276: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	58,  // 277: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	60,  // 278: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	63,  // 279: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	24,  // 280: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	24,  // 281: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	29,  // 282: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	20,  // 283: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	211, // 284: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	213, // 285: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	204, // 286: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	207, // 287: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	207, // 288: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	100, // 289: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	67,  // 290: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	69,  // 291: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	72,  // 292: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	76,  // 293: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	79,  // 294: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	82,  // 295: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	100, // 296: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	87,  // 297: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	100, // 298: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	116, // 299: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	119, // 300: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	121, // 301: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	100, // 302: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	91,  // 303: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	98,  // 304: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	102, // 305: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	219, // 306: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	103, // 307: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	103, // 308: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	107, // 309: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	110, // 310: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	113, // 311: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	97,  // 312: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	96,  // 313: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	153, // 314: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	155, // 315: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	157, // 316: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	161, // 317: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 318: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	126, // 319: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	126, // 320: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	126, // 321: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	126, // 322: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	129, // 323: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	126, // 324: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	126, // 325: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	132, // 326: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	135, // 327: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	141, // 328: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	141, // 329: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	141, // 330: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	140, // 331: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	143, // 332: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	148, // 333: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	196, // 334: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	200, // 335: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	202, // 336: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	222, // 337: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	126, // 338: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	226, // 339: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	237, // 340: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	229, // 341: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	231, // 342: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	233, // 343: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	235, // 344: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	141, // 345: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	243, // 346: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	164, // 347: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	126, // 348: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	126, // 349: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	126, // 350: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	126, // 351: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	173, // 352: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	171, // 353: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	173, // 354: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	175, // 355: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	177, // 356: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	173, // 357: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	180, // 358: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	182, // 359: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	192, // 360: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	194, // 361: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	188, // 362: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	190, // 363: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	184, // 364: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	67,  // 365: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	100, // 366: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	100, // 367: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	100, // 368: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	67,  // 369: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	19,  // 370: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	11,  // 371: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	8,   // 372: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	8,   // 373: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	13,  // 374: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	4,   // 375: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	6,   // 376: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	34,  // 377: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	35,  // 378: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	38,  // 379: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	38,  // 380: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	43,  // 381: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	51,  // 382: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	286, // 383: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	47,  // 384: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	51,  // 385: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	51,  // 386: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	57,  // 387: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	57,  // 388: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	56,  // 389: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	59,  // 390: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	61,  // 391: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	64,  // 392: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	25,  // 393: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	25,  // 394: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	30,  // 395: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	21,  // 396: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	212, // 397: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	214, // 398: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	205, // 399: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	208, // 400: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	208, // 401: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	289, // [289:402] is the sub-list for method output_type
-	176, // [176:289] is the sub-list for method input_type
-	176, // [176:176] is the sub-list for extension type_name
-	176, // [176:176] is the sub-list for extension extendee
-	0,   // [0:176] is the sub-list for field type_name
+	260, // 29: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	261, // 30: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	59,  // 31: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	262, // 32: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	102, // 33: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	263, // 34: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	264, // 35: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	264, // 36: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	261, // 37: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	102, // 38: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	265, // 39: flow.v1.Recording.code:type_name -> flow.v1.Code
+	263, // 40: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	263, // 41: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	265, // 42: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	64,  // 43: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	266, // 44: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	254, // 45: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	267, // 46: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	67,  // 47: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	267, // 48: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	67,  // 49: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	73,  // 50: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	68,  // 51: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	70,  // 52: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	75,  // 53: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	268, // 54: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	67,  // 55: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	77,  // 56: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	79,  // 57: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	102, // 58: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	268, // 59: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	82,  // 60: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	67,  // 61: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	68,  // 62: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	83,  // 63: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	102, // 64: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	268, // 65: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	84,  // 66: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	86,  // 67: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	269, // 68: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	102, // 69: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	67,  // 70: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	94,  // 71: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	268, // 72: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	99,  // 73: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 74: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	101, // 75: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	268, // 76: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	270, // 77: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	271, // 78: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	272, // 79: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	67,  // 80: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	273, // 81: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	274, // 82: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	266, // 83: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	267, // 84: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	105, // 85: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	102, // 86: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	255, // 87: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	110, // 88: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	268, // 89: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	113, // 90: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	268, // 91: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	67,  // 92: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	117, // 93: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	102, // 94: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	67,  // 95: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	120, // 96: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	68,  // 97: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	102, // 98: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	102, // 99: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	275, // 100: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	276, // 101: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	275, // 102: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	276, // 103: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	276, // 104: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	67,  // 105: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	275, // 106: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	67,  // 107: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	275, // 108: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	275, // 109: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	85,  // 110: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	277, // 111: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	129, // 112: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	276, // 113: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	67,  // 114: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	275, // 115: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	67,  // 116: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	278, // 117: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	279, // 118: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	135, // 119: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	143, // 120: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	256, // 121: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	146, // 122: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	148, // 123: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	147, // 124: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	155, // 125: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	86,  // 126: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	280, // 127: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	275, // 128: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	153, // 129: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	281, // 130: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	282, // 131: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	151, // 132: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	152, // 133: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	283, // 134: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	102, // 135: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	160, // 136: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	161, // 137: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	164, // 138: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	164, // 139: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	102, // 140: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	161, // 141: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	67,  // 142: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	187, // 143: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	188, // 144: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	188, // 145: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	276, // 146: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	284, // 147: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	199, // 148: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	200, // 149: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	257, // 150: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	205, // 151: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	219, // 152: flow.v1.History.rates:type_name -> flow.v1.Rates
+	208, // 153: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	67,  // 154: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	276, // 155: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	208, // 156: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	211, // 157: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	67,  // 158: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	276, // 159: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	212, // 160: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	217, // 161: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	218, // 162: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	258, // 163: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	222, // 164: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	225, // 165: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	285, // 166: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	229, // 167: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	286, // 168: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	287, // 169: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	288, // 170: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	241, // 171: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	243, // 172: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	280, // 173: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	246, // 174: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	246, // 175: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	246, // 176: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	68,  // 177: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	68,  // 178: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	70,  // 179: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	72,  // 180: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	76,  // 181: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	80,  // 182: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	83,  // 183: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	87,  // 184: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	88,  // 185: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	90,  // 186: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	116, // 187: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	119, // 188: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	122, // 189: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	91,  // 190: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	92,  // 191: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	95,  // 192: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	103, // 193: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	220, // 194: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	106, // 195: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	107, // 196: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	108, // 197: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	111, // 198: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	114, // 199: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	96,  // 200: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	97,  // 201: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	154, // 202: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	156, // 203: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	158, // 204: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	162, // 205: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 206: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	124, // 207: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	125, // 208: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	126, // 209: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	127, // 210: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	130, // 211: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	127, // 212: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	132, // 213: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	133, // 214: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	136, // 215: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	138, // 216: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	139, // 217: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	140, // 218: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	141, // 219: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	144, // 220: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	149, // 221: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	197, // 222: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	201, // 223: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	203, // 224: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	223, // 225: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	226, // 226: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	227, // 227: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	238, // 228: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	230, // 229: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	232, // 230: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	234, // 231: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	236, // 232: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	240, // 233: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	244, // 234: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	165, // 235: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	167, // 236: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	168, // 237: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	169, // 238: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	170, // 239: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	171, // 240: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	172, // 241: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	174, // 242: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	176, // 243: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	178, // 244: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	180, // 245: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	181, // 246: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	183, // 247: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	193, // 248: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	195, // 249: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	189, // 250: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	191, // 251: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	185, // 252: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	15,  // 253: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	16,  // 254: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	16,  // 255: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	17,  // 256: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	17,  // 257: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	18,  // 258: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	10,  // 259: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	7,   // 260: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	68,  // 261: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	12,  // 262: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	3,   // 263: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	5,   // 264: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	33,  // 265: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	36,  // 266: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	37,  // 267: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	41,  // 268: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	42,  // 269: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	44,  // 270: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	45,  // 271: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	46,  // 272: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	49,  // 273: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	50,  // 274: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	53,  // 275: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	54,  // 276: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	55,  // 277: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	57,  // 278: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	60,  // 279: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	62,  // 280: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	65,  // 281: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	24,  // 282: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	24,  // 283: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	29,  // 284: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	20,  // 285: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	213, // 286: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	215, // 287: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	206, // 288: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	209, // 289: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	209, // 290: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	102, // 291: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	69,  // 292: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	71,  // 293: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	74,  // 294: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	78,  // 295: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	81,  // 296: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	84,  // 297: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	102, // 298: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	89,  // 299: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	102, // 300: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	118, // 301: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	121, // 302: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	123, // 303: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	102, // 304: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	93,  // 305: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	100, // 306: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	104, // 307: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	221, // 308: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	105, // 309: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	105, // 310: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	109, // 311: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	112, // 312: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	115, // 313: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	99,  // 314: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	98,  // 315: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	155, // 316: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	157, // 317: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	159, // 318: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	163, // 319: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 320: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	128, // 321: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	128, // 322: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	128, // 323: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	128, // 324: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	131, // 325: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	128, // 326: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	128, // 327: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	134, // 328: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	137, // 329: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	143, // 330: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	143, // 331: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	143, // 332: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	142, // 333: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	145, // 334: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	150, // 335: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	198, // 336: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	202, // 337: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	204, // 338: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	224, // 339: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	128, // 340: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	228, // 341: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	239, // 342: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	231, // 343: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	233, // 344: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	235, // 345: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	237, // 346: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	143, // 347: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	245, // 348: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	166, // 349: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	128, // 350: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	128, // 351: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	128, // 352: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	128, // 353: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	175, // 354: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	173, // 355: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	175, // 356: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	177, // 357: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	179, // 358: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	175, // 359: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	182, // 360: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	184, // 361: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	194, // 362: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	196, // 363: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	190, // 364: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	192, // 365: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	186, // 366: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	69,  // 367: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	102, // 368: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	102, // 369: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	102, // 370: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	69,  // 371: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	19,  // 372: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	11,  // 373: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	8,   // 374: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	8,   // 375: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	13,  // 376: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	4,   // 377: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	6,   // 378: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	34,  // 379: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	35,  // 380: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	38,  // 381: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	38,  // 382: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	43,  // 383: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	51,  // 384: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	289, // 385: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	47,  // 386: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	51,  // 387: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	51,  // 388: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	59,  // 389: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	59,  // 390: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	56,  // 391: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	58,  // 392: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	61,  // 393: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	63,  // 394: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	66,  // 395: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	25,  // 396: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	25,  // 397: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	30,  // 398: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	21,  // 399: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	214, // 400: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	216, // 401: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	207, // 402: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	210, // 403: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	210, // 404: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	291, // [291:405] is the sub-list for method output_type
+	177, // [177:291] is the sub-list for method input_type
+	177, // [177:177] is the sub-list for extension type_name
+	177, // [177:177] is the sub-list for extension extendee
+	0,   // [0:177] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -21502,20 +21704,20 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[35].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[48].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[49].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[65].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[77].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[99].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[122].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[135].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[143].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[201].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[67].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[79].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[101].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[124].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[137].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[145].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[203].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   256,
+			NumMessages:   258,
 			NumExtensions: 0,
 			NumServices:   13,
 		},

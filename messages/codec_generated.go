@@ -351,6 +351,12 @@ func appendChanges(b []byte, m *Changes) []byte {
 	if len(m.Notifications) > 0 {
 		b = wire.Each(b, 311, m.Notifications)
 	}
+	if len(m.Patches) > 0 {
+		b = wire.Each(b, 610, m.Patches)
+	}
+	if len(m.OldBranches) > 0 {
+		b = wire.Each(b, 611, m.OldBranches)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -400,6 +406,8 @@ func validChanges(m *Changes) bool {
 	}
 	return (m.ContinueAsNew == nil || validArguments(m.ContinueAsNew)) &&
 		wire.Valid(m.Notifications...) &&
+		wire.Valid(m.Patches...) &&
+		wire.Valid(m.OldBranches...) &&
 		wire.Valid(m.GetRuntime(), m.GetLine(), m.GetBase())
 }
 
@@ -947,6 +955,9 @@ func appendCall(b []byte, m *Call) []byte {
 	}
 	b = wire.Flag(b, 570, m.TurnOffered)
 	b = wire.Flag(b, 571, m.ClaimRefused)
+	if len(m.RepairedAs) > 0 {
+		b = wire.Element(b, 610, m.RepairedAs)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1362,6 +1373,9 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	if len(m.Artifacts) > 0 {
 		b = wire.Element(b, 220, m.Artifacts)
 	}
+	if len(m.RepairedAs) > 0 {
+		b = wire.Element(b, 610, m.RepairedAs)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1386,7 +1400,7 @@ func validCallInfo(m *CallInfo) bool {
 		(m.Progress == nil || validProgress(m.Progress)) &&
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
-		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts())
+		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs())
 }
 
 func appendPosition(b []byte, m *Position) []byte {
@@ -1714,6 +1728,9 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	}
 	b = wire.Flag(b, 570, m.TurnOffered)
 	b = wire.Flag(b, 571, m.ClaimRefused)
+	if len(m.RepairedAs) > 0 {
+		b = wire.Element(b, 610, m.RepairedAs)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -2229,6 +2246,8 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.TurnOffered = r.varint() != 0
 		case 571<<3 | number:
 			m.ClaimRefused = r.varint() != 0
+		case 610<<3 | text:
+			m.RepairedAs = r.bytes()
 		default:
 			r.bad = true
 		}
@@ -2545,6 +2564,8 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			m.Hidden = r.varint() != 0
 		case 220<<3 | text:
 			m.Artifacts = r.string()
+		case 610<<3 | text:
+			m.RepairedAs = r.string()
 		default:
 			r.bad = true
 		}

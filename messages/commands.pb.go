@@ -562,6 +562,95 @@ func (InputKind) EnumDescriptor() ([]byte, []int) {
 	return file_messages_commands_proto_rawDescGZIP(), []int{8}
 }
 
+// What a repair did with one durable call, or would do in a dry run.
+type CallRepair int32
+
+const (
+	// The step did not run on that code.
+	CallRepair_CALL_REPAIR_UNAFFECTED CallRepair = 0
+	// The unfinished call was rewound.
+	CallRepair_CALL_REPAIR_REWOUND CallRepair = 1
+	// The failed call was rerun, and its idempotency key now leads to the rerun.
+	CallRepair_CALL_REPAIR_RERUN CallRepair = 2
+	// The call was skipped, because it already has a rerun.
+	CallRepair_CALL_REPAIR_HAS_RERUN CallRepair = 3
+	// The unfinished call was skipped, because the step would run on the same code again.
+	CallRepair_CALL_REPAIR_CURRENT CallRepair = 4
+	// The call is affected, but has finished, expired or been cancelled.
+	CallRepair_CALL_REPAIR_ENDED CallRepair = 5
+	// The failed call is affected, but is a child whose parent has received the failure.
+	CallRepair_CALL_REPAIR_CHILD CallRepair = 6
+	// The code that ran the step is no longer recorded.
+	CallRepair_CALL_REPAIR_UNKNOWN CallRepair = 7
+	// The call compensated after a failure, and the repair would keep an earlier child.
+	CallRepair_CALL_REPAIR_COMPENSATED CallRepair = 8
+	// The caller lacks the permissions to rewind the call.
+	CallRepair_CALL_REPAIR_DENIED CallRepair = 9
+	// The call could not be repaired, or its rewind is still pending.
+	CallRepair_CALL_REPAIR_FAILED CallRepair = 10
+	// The unfinished call is pinned to that code, and has not run the step on it yet.
+	CallRepair_CALL_REPAIR_PINNED CallRepair = 11
+)
+
+// Enum value maps for CallRepair.
+var (
+	CallRepair_name = map[int32]string{
+		0:  "CALL_REPAIR_UNAFFECTED",
+		1:  "CALL_REPAIR_REWOUND",
+		2:  "CALL_REPAIR_RERUN",
+		3:  "CALL_REPAIR_HAS_RERUN",
+		4:  "CALL_REPAIR_CURRENT",
+		5:  "CALL_REPAIR_ENDED",
+		6:  "CALL_REPAIR_CHILD",
+		7:  "CALL_REPAIR_UNKNOWN",
+		8:  "CALL_REPAIR_COMPENSATED",
+		9:  "CALL_REPAIR_DENIED",
+		10: "CALL_REPAIR_FAILED",
+		11: "CALL_REPAIR_PINNED",
+	}
+	CallRepair_value = map[string]int32{
+		"CALL_REPAIR_UNAFFECTED":  0,
+		"CALL_REPAIR_REWOUND":     1,
+		"CALL_REPAIR_RERUN":       2,
+		"CALL_REPAIR_HAS_RERUN":   3,
+		"CALL_REPAIR_CURRENT":     4,
+		"CALL_REPAIR_ENDED":       5,
+		"CALL_REPAIR_CHILD":       6,
+		"CALL_REPAIR_UNKNOWN":     7,
+		"CALL_REPAIR_COMPENSATED": 8,
+		"CALL_REPAIR_DENIED":      9,
+		"CALL_REPAIR_FAILED":      10,
+		"CALL_REPAIR_PINNED":      11,
+	}
+)
+
+func (x CallRepair) Enum() *CallRepair {
+	p := new(CallRepair)
+	*p = x
+	return p
+}
+
+func (x CallRepair) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CallRepair) Descriptor() protoreflect.EnumDescriptor {
+	return file_messages_commands_proto_enumTypes[9].Descriptor()
+}
+
+func (CallRepair) Type() protoreflect.EnumType {
+	return &file_messages_commands_proto_enumTypes[9]
+}
+
+func (x CallRepair) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CallRepair.Descriptor instead.
+func (CallRepair) EnumDescriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{9}
+}
+
 type ErrorKind int32
 
 const (
@@ -619,11 +708,11 @@ func (x ErrorKind) String() string {
 }
 
 func (ErrorKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_messages_commands_proto_enumTypes[9].Descriptor()
+	return file_messages_commands_proto_enumTypes[10].Descriptor()
 }
 
 func (ErrorKind) Type() protoreflect.EnumType {
-	return &file_messages_commands_proto_enumTypes[9]
+	return &file_messages_commands_proto_enumTypes[10]
 }
 
 func (x ErrorKind) Number() protoreflect.EnumNumber {
@@ -632,7 +721,7 @@ func (x ErrorKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ErrorKind.Descriptor instead.
 func (ErrorKind) EnumDescriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{9}
+	return file_messages_commands_proto_rawDescGZIP(), []int{10}
 }
 
 // Again says what came of a call's attempt before.
@@ -669,11 +758,11 @@ func (x Again) String() string {
 }
 
 func (Again) Descriptor() protoreflect.EnumDescriptor {
-	return file_messages_commands_proto_enumTypes[10].Descriptor()
+	return file_messages_commands_proto_enumTypes[11].Descriptor()
 }
 
 func (Again) Type() protoreflect.EnumType {
-	return &file_messages_commands_proto_enumTypes[10]
+	return &file_messages_commands_proto_enumTypes[11]
 }
 
 func (x Again) Number() protoreflect.EnumNumber {
@@ -682,7 +771,7 @@ func (x Again) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Again.Descriptor instead.
 func (Again) EnumDescriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{10}
+	return file_messages_commands_proto_rawDescGZIP(), []int{11}
 }
 
 // The arguments of a call. Each is a JSON value that is passed from client to worker without being
@@ -1128,6 +1217,7 @@ type Call struct {
 	SameCommit    string                 `protobuf:"bytes,411,opt,name=same_commit,json=sameCommit,proto3" json:"same_commit,omitempty"`           // the commit that a rerun must use; from LevelSameCode on
 	NeededVersion string                 `protobuf:"bytes,400,opt,name=needed_version,json=neededVersion,proto3" json:"needed_version,omitempty"`  // with HOLD_VERSION, the version that it waits for
 	TriedVersion  string                 `protobuf:"bytes,401,opt,name=tried_version,json=triedVersion,proto3" json:"tried_version,omitempty"`     // if it stalled because its version has no node, the code on which it did not replay
+	RepairedAs    []byte                 `protobuf:"bytes,610,opt,name=repaired_as,json=repairedAs,proto3" json:"repaired_as,omitempty"`           // as in CallInfo; filled in by reads, never stored
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1769,6 +1859,13 @@ func (x *Call) GetTriedVersion() string {
 		return x.TriedVersion
 	}
 	return ""
+}
+
+func (x *Call) GetRepairedAs() []byte {
+	if x != nil {
+		return x.RepairedAs
+	}
+	return nil
 }
 
 // Step says which step of which workflow a call is.
@@ -4584,10 +4681,11 @@ type EndedStep struct {
 	State         CallState              `protobuf:"varint,3,opt,name=state,proto3,enum=flow.v1.CallState" json:"state,omitempty"`
 	Result        []byte                 `protobuf:"bytes,4,opt,name=result,proto3" json:"result,omitempty"` // JSON text
 	Error         *Failure               `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
-	Next          *StartWorkflow         `protobuf:"bytes,6,opt,name=next,proto3" json:"next,omitempty"`     // in place of a result: the next round of a loop
-	Brings        [][]byte               `protobuf:"bytes,7,rep,name=brings,proto3" json:"brings,omitempty"` // references of all large values that next names
-	Taken         bool                   `protobuf:"varint,8,opt,name=taken,proto3" json:"taken,omitempty"`  // a rerun reused the result; from LevelTallies on
-	Parent        []byte                 `protobuf:"bytes,9,opt,name=parent,proto3" json:"parent,omitempty"` // with Step.request: the ID of the durable call
+	Next          *StartWorkflow         `protobuf:"bytes,6,opt,name=next,proto3" json:"next,omitempty"`       // in place of a result: the next round of a loop
+	Brings        [][]byte               `protobuf:"bytes,7,rep,name=brings,proto3" json:"brings,omitempty"`   // references of all large values that next names
+	Taken         bool                   `protobuf:"varint,8,opt,name=taken,proto3" json:"taken,omitempty"`    // a rerun reused the result; from LevelTallies on
+	Parent        []byte                 `protobuf:"bytes,9,opt,name=parent,proto3" json:"parent,omitempty"`   // with Step.request: the ID of the durable call
+	Commit        string                 `protobuf:"bytes,610,opt,name=commit,proto3" json:"commit,omitempty"` // with Step.request: as in TurnInput; from LevelBulkRepair on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4683,6 +4781,13 @@ func (x *EndedStep) GetParent() []byte {
 		return x.Parent
 	}
 	return nil
+}
+
+func (x *EndedStep) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
 }
 
 // Throttle tells the partition of sockets whose plugs lead to a target that the
@@ -9540,6 +9645,8 @@ type Changes struct {
 	Waits         []*JournalRef `protobuf:"bytes,130,rep,name=waits,proto3" json:"waits,omitempty"`                                       // the open requests that the function awaits, up to MaxWaits
 	Items         [][]byte      `protobuf:"bytes,140,rep,name=items,proto3" json:"items,omitempty"`                                       // JSON; at most MaxTurnItems, and MaxInline bytes together
 	Replies       []*AskReply   `protobuf:"bytes,150,rep,name=replies,proto3" json:"replies,omitempty"`                                   // a journal does not record them
+	Patches       []string      `protobuf:"bytes,610,rep,name=patches,proto3" json:"patches,omitempty"`                                   // as in Turn; from LevelPatches on
+	OldBranches   []string      `protobuf:"bytes,611,rep,name=old_branches,json=oldBranches,proto3" json:"old_branches,omitempty"`        // the names for which patched is false in this round; a journal does not record them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9717,6 +9824,20 @@ func (x *Changes) GetItems() [][]byte {
 func (x *Changes) GetReplies() []*AskReply {
 	if x != nil {
 		return x.Replies
+	}
+	return nil
+}
+
+func (x *Changes) GetPatches() []string {
+	if x != nil {
+		return x.Patches
+	}
+	return nil
+}
+
+func (x *Changes) GetOldBranches() []string {
+	if x != nil {
+		return x.OldBranches
 	}
 	return nil
 }
@@ -10339,7 +10460,10 @@ type TurnInput struct {
 	Ask []byte `protobuf:"bytes,11,opt,name=ask,proto3" json:"ask,omitempty"`
 	// For an answer, a number that is higher for answers that the call accepted later. It orders
 	// answers with the same time, and is 0 below feature level 11.
-	Order         uint64 `protobuf:"varint,12,opt,name=order,proto3" json:"order,omitempty"`
+	Order uint64 `protobuf:"varint,12,opt,name=order,proto3" json:"order,omitempty"`
+	// For an outcome, the commit or version that ran the child call's last attempt. Empty below
+	// feature level 13. It does not count toward the journal's size.
+	Commit        string `protobuf:"bytes,610,opt,name=commit,proto3" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10458,6 +10582,13 @@ func (x *TurnInput) GetOrder() uint64 {
 	return 0
 }
 
+func (x *TurnInput) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
 // One turn of a durable function, which is its execution from one wait to the next. It records the
 // inputs that the function received and the requests that it made.
 type Turn struct {
@@ -10484,7 +10615,9 @@ type Turn struct {
 	// Unix microseconds. Otherwise 0.
 	NextAnswer int64 `protobuf:"varint,10,opt,name=next_answer,json=nextAnswer,proto3" json:"next_answer,omitempty"`
 	// The number of the attempt that committed the turn, or 0 if it was not recorded.
-	Attempt       uint32 `protobuf:"varint,140,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Attempt uint32 `protobuf:"varint,140,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	// The names for which this turn first called `patched`, and took the new branch.
+	Patches       []string `protobuf:"bytes,610,rep,name=patches,proto3" json:"patches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10596,21 +10729,29 @@ func (x *Turn) GetAttempt() uint32 {
 	return 0
 }
 
+func (x *Turn) GetPatches() []string {
+	if x != nil {
+		return x.Patches
+	}
+	return nil
+}
+
 // TurnStart is what a worker needs to run a turn.
 type TurnStart struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Turn          *Turn                  `protobuf:"bytes,1,opt,name=turn,proto3" json:"turn,omitempty"`          // without what the turn decides: requests, deadline, more and line
-	Seed          []byte                 `protobuf:"bytes,2,opt,name=seed,proto3" json:"seed,omitempty"`          // see Seed
-	Round         uint32                 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`       // from 0; continue_as_new starts the next
-	Tag           uint32                 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`           // the attempt that committed the previous turn; 0: no worker has run it
-	History       []*Turn                `protobuf:"bytes,5,rep,name=history,proto3" json:"history,omitempty"`    // all earlier turns, or none; sent if they are small and the slot may lack them
-	Upgrade       bool                   `protobuf:"varint,6,opt,name=upgrade,proto3" json:"upgrade,omitempty"`   // the turn runs on new code, and the last recorded deadline may differ
-	Runtime       string                 `protobuf:"bytes,7,opt,name=runtime,proto3" json:"runtime,omitempty"`    // as in Changes, of the first turn; empty before it
-	Version       uint32                 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`   // the replay rules of the round; 0 means 1
-	Step          *StepStart             `protobuf:"bytes,140,opt,name=step,proto3" json:"step,omitempty"`        // if set, the attempt runs a step; turn then has only the number after the step's turn
-	Rewinds       uint32                 `protobuf:"varint,470,opt,name=rewinds,proto3" json:"rewinds,omitempty"` // how often the call was rewound; a cached instance with another count is stale
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Turn           *Turn                  `protobuf:"bytes,1,opt,name=turn,proto3" json:"turn,omitempty"`                                              // without what the turn decides: requests, deadline, more and line
+	Seed           []byte                 `protobuf:"bytes,2,opt,name=seed,proto3" json:"seed,omitempty"`                                              // see Seed
+	Round          uint32                 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`                                           // from 0; continue_as_new starts the next
+	Tag            uint32                 `protobuf:"varint,4,opt,name=tag,proto3" json:"tag,omitempty"`                                               // the attempt that committed the previous turn; 0: no worker has run it
+	History        []*Turn                `protobuf:"bytes,5,rep,name=history,proto3" json:"history,omitempty"`                                        // all earlier turns, or none; sent if they are small and the slot may lack them
+	Upgrade        bool                   `protobuf:"varint,6,opt,name=upgrade,proto3" json:"upgrade,omitempty"`                                       // the turn runs on new code, and the last recorded deadline may differ
+	Runtime        string                 `protobuf:"bytes,7,opt,name=runtime,proto3" json:"runtime,omitempty"`                                        // as in Changes, of the first turn; empty before it
+	Version        uint32                 `protobuf:"varint,8,opt,name=version,proto3" json:"version,omitempty"`                                       // the replay rules of the round; 0 means 1
+	Step           *StepStart             `protobuf:"bytes,140,opt,name=step,proto3" json:"step,omitempty"`                                            // if set, the attempt runs a step; turn then has only the number after the step's turn
+	Rewinds        uint32                 `protobuf:"varint,470,opt,name=rewinds,proto3" json:"rewinds,omitempty"`                                     // how often the call was rewound; a cached instance with another count is stale
+	RecordsPatches bool                   `protobuf:"varint,610,opt,name=records_patches,json=recordsPatches,proto3" json:"records_patches,omitempty"` // the network is at LevelPatches; otherwise patched is false in a new turn
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *TurnStart) Reset() {
@@ -10711,6 +10852,13 @@ func (x *TurnStart) GetRewinds() uint32 {
 		return x.Rewinds
 	}
 	return 0
+}
+
+func (x *TurnStart) GetRecordsPatches() bool {
+	if x != nil {
+		return x.RecordsPatches
+	}
+	return false
 }
 
 // StepStart names the request whose closure an attempt runs, after a replay of the parent if needed.
@@ -11149,6 +11297,276 @@ func (x *RewindPlan) GetOpenChildren() uint32 {
 	return 0
 }
 
+// RepairCall rewinds or reruns a durable call if one of its steps ran on some code. It needs
+// LevelBulkRepair. RepairCallsRequest describes the fields that it shares.
+type RepairCall struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Call             []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	By               string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	Step             string                 `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
+	Code             string                 `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
+	From             string                 `protobuf:"bytes,5,opt,name=from,proto3" json:"from,omitempty"`
+	AllowCompensated bool                   `protobuf:"varint,6,opt,name=allow_compensated,json=allowCompensated,proto3" json:"allow_compensated,omitempty"`
+	Key              string                 `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`
+	Processor        string                 `protobuf:"bytes,8,opt,name=processor,proto3" json:"processor,omitempty"` // the ID of the processor of the socket that step names, or empty
+	Serving          string                 `protobuf:"bytes,9,opt,name=serving,proto3" json:"serving,omitempty"`     // the commit that this processor serves
+	Children         []*ChildCommit         `protobuf:"bytes,10,rep,name=children,proto3" json:"children,omitempty"`  // from the records of other partitions
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *RepairCall) Reset() {
+	*x = RepairCall{}
+	mi := &file_messages_commands_proto_msgTypes[110]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepairCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepairCall) ProtoMessage() {}
+
+func (x *RepairCall) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[110]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
+func (*RepairCall) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+}
+
+func (x *RepairCall) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *RepairCall) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *RepairCall) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *RepairCall) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *RepairCall) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *RepairCall) GetAllowCompensated() bool {
+	if x != nil {
+		return x.AllowCompensated
+	}
+	return false
+}
+
+func (x *RepairCall) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *RepairCall) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *RepairCall) GetServing() string {
+	if x != nil {
+		return x.Serving
+	}
+	return ""
+}
+
+func (x *RepairCall) GetChildren() []*ChildCommit {
+	if x != nil {
+		return x.Children
+	}
+	return nil
+}
+
+// ChildCommit is the code that ran the last attempt of a child.
+type ChildCommit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Commit        string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"` // empty if the child has had no attempt
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChildCommit) Reset() {
+	*x = ChildCommit{}
+	mi := &file_messages_commands_proto_msgTypes[111]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChildCommit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChildCommit) ProtoMessage() {}
+
+func (x *ChildCommit) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[111]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
+func (*ChildCommit) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+}
+
+func (x *ChildCommit) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *ChildCommit) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+// The result of a repair for one durable call.
+type RepairedCall struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The call's ID.
+	Id      string     `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Outcome CallRepair `protobuf:"varint,2,opt,name=outcome,proto3,enum=flow.v1.CallRepair" json:"outcome,omitempty"`
+	// The work that is repeated. Set if the call is rewound or rerun.
+	Plan *RewindPlan `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"`
+	// The ID of the call's rerun, if it has one.
+	Rerun string `protobuf:"bytes,4,opt,name=rerun,proto3" json:"rerun,omitempty"`
+	// Why the repair failed or was denied.
+	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
+	// For a call that compensated, the value of `from` that keeps no earlier child.
+	From string `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`
+	// The name of the call's socket.
+	Socket        string `protobuf:"bytes,7,opt,name=socket,proto3" json:"socket,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepairedCall) Reset() {
+	*x = RepairedCall{}
+	mi := &file_messages_commands_proto_msgTypes[112]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepairedCall) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepairedCall) ProtoMessage() {}
+
+func (x *RepairedCall) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[112]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
+func (*RepairedCall) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+}
+
+func (x *RepairedCall) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RepairedCall) GetOutcome() CallRepair {
+	if x != nil {
+		return x.Outcome
+	}
+	return CallRepair_CALL_REPAIR_UNAFFECTED
+}
+
+func (x *RepairedCall) GetPlan() *RewindPlan {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
+}
+
+func (x *RepairedCall) GetRerun() string {
+	if x != nil {
+		return x.Rerun
+	}
+	return ""
+}
+
+func (x *RepairedCall) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RepairedCall) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *RepairedCall) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
 // RetryNow ends the retry delay of a call or its steps. The reply has a call if one was waiting. It
 // needs LevelRetryNow.
 type RetryNow struct {
@@ -11161,7 +11579,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11173,7 +11591,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11186,7 +11604,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -11215,7 +11633,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11227,7 +11645,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11240,7 +11658,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -11262,7 +11680,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11274,7 +11692,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11287,7 +11705,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -11321,7 +11739,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11333,7 +11751,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11346,7 +11764,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -11372,7 +11790,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11384,7 +11802,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11397,7 +11815,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -11461,7 +11879,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11473,7 +11891,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11486,7 +11904,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -11520,7 +11938,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11532,7 +11950,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11545,7 +11963,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -11566,7 +11984,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11578,7 +11996,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11591,7 +12009,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -11619,7 +12037,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11631,7 +12049,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11644,7 +12062,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -11672,7 +12090,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11684,7 +12102,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11697,7 +12115,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -11727,7 +12145,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11739,7 +12157,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11752,7 +12170,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -11822,7 +12240,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11834,7 +12252,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11847,7 +12265,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -12071,7 +12489,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12083,7 +12501,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12096,7 +12514,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -12125,7 +12543,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12137,7 +12555,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12150,7 +12568,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -12186,7 +12604,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12198,7 +12616,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12211,7 +12629,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -12249,7 +12667,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12261,7 +12679,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12274,7 +12692,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -12315,7 +12733,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12327,7 +12745,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12340,7 +12758,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -12360,7 +12778,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12372,7 +12790,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12385,7 +12803,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -12404,7 +12822,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12416,7 +12834,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12429,7 +12847,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -12445,7 +12863,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12457,7 +12875,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12470,7 +12888,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Create) GetObject() *Object {
@@ -12516,7 +12934,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12528,7 +12946,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12541,7 +12959,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *By) GetUser() string {
@@ -12619,7 +13037,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12631,7 +13049,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12644,7 +13062,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Function) GetName() string {
@@ -12752,7 +13170,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12764,7 +13182,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12777,7 +13195,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Parameter) GetName() string {
@@ -12838,7 +13256,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12850,7 +13268,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12863,7 +13281,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Update) GetKind() Kind {
@@ -12971,7 +13389,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12983,7 +13401,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12996,7 +13414,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -13047,7 +13465,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13059,7 +13477,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13072,7 +13490,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -13107,7 +13525,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13119,7 +13537,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13132,7 +13550,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -13166,7 +13584,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13178,7 +13596,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13191,7 +13609,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -13248,8 +13666,9 @@ func (x *RecordLogin) GetBy() *By {
 type RecordEdit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Kind                   `protobuf:"varint,1,opt,name=kind,proto3,enum=flow.v1.Kind" json:"kind,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`   // name or id
-	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"` // what changed, such as "actor Cart ada"
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // name or id
+	Field         string                 `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`     // what changed, such as "actor Cart ada"
+	Detail        string                 `protobuf:"bytes,610,opt,name=detail,proto3" json:"detail,omitempty"` // as in Audited; from LevelBulkRepair on
 	By            *By                    `protobuf:"bytes,30,opt,name=by,proto3" json:"by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -13257,7 +13676,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13269,7 +13688,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13282,7 +13701,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -13302,6 +13721,13 @@ func (x *RecordEdit) GetName() string {
 func (x *RecordEdit) GetField() string {
 	if x != nil {
 		return x.Field
+	}
+	return ""
+}
+
+func (x *RecordEdit) GetDetail() string {
+	if x != nil {
+		return x.Detail
 	}
 	return ""
 }
@@ -13327,7 +13753,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13339,7 +13765,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13352,7 +13778,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -13394,7 +13820,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13406,7 +13832,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13419,7 +13845,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -13449,7 +13875,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13461,7 +13887,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13474,7 +13900,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -13517,7 +13943,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13529,7 +13955,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13542,7 +13968,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -13576,7 +14002,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13588,7 +14014,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13601,7 +14027,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -13622,7 +14048,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13634,7 +14060,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13647,7 +14073,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -13684,7 +14110,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13696,7 +14122,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13709,7 +14135,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -13744,7 +14170,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13756,7 +14182,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13769,7 +14195,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -13798,7 +14224,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13810,7 +14236,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13823,7 +14249,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -13851,7 +14277,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13863,7 +14289,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13876,7 +14302,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Point) GetX() int32 {
@@ -13908,7 +14334,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13920,7 +14346,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13933,7 +14359,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -14014,7 +14440,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14026,7 +14452,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14039,7 +14465,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Report) GetNode() string {
@@ -14105,7 +14531,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14117,7 +14543,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14130,7 +14556,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -14238,7 +14664,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14250,7 +14676,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14263,7 +14689,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -14312,7 +14738,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14324,7 +14750,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14337,7 +14763,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -14358,7 +14784,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14370,7 +14796,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14383,7 +14809,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -14403,7 +14829,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14415,7 +14841,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14428,7 +14854,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -14452,7 +14878,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14464,7 +14890,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14477,7 +14903,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Replica) GetNode() string {
@@ -14528,7 +14954,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14540,7 +14966,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14553,7 +14979,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -14610,7 +15036,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14622,7 +15048,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14635,7 +15061,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -14719,7 +15145,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14731,7 +15157,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14744,7 +15170,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Location) GetPath() string {
@@ -14797,7 +15223,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14809,7 +15235,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14822,7 +15248,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -14988,7 +15414,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15000,7 +15426,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15013,7 +15439,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -15033,7 +15459,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15045,7 +15471,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15058,7 +15484,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -15081,7 +15507,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15093,7 +15519,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15106,7 +15532,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -15156,7 +15582,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15168,7 +15594,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15181,7 +15607,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -15223,7 +15649,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15235,7 +15661,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15248,7 +15674,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -15276,7 +15702,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15288,7 +15714,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15301,7 +15727,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Completed) GetStale() bool {
@@ -15328,14 +15754,16 @@ func (x *Completed) GetClaimRefused() bool {
 type CallReply struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          *Call                  `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
-	Rewind        *RewindPlan            `protobuf:"bytes,2,opt,name=rewind,proto3" json:"rewind,omitempty"` // the reply to RewindCall
+	Rewind        *RewindPlan            `protobuf:"bytes,2,opt,name=rewind,proto3" json:"rewind,omitempty"`           // the reply to RewindCall
+	Repair        *RepairedCall          `protobuf:"bytes,610,opt,name=repair,proto3" json:"repair,omitempty"`         // the reply to RepairCall
+	Unresolved    [][]byte               `protobuf:"bytes,611,rep,name=unresolved,proto3" json:"unresolved,omitempty"` // with repair: children whose code only another partition can know
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15347,7 +15775,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15360,7 +15788,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -15373,6 +15801,20 @@ func (x *CallReply) GetCall() *Call {
 func (x *CallReply) GetRewind() *RewindPlan {
 	if x != nil {
 		return x.Rewind
+	}
+	return nil
+}
+
+func (x *CallReply) GetRepair() *RepairedCall {
+	if x != nil {
+		return x.Repair
+	}
+	return nil
+}
+
+func (x *CallReply) GetUnresolved() [][]byte {
+	if x != nil {
+		return x.Unresolved
 	}
 	return nil
 }
@@ -15394,7 +15836,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15406,7 +15848,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15419,7 +15861,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -15517,7 +15959,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15529,7 +15971,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15542,7 +15984,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Start) GetSession() string {
@@ -15818,7 +16260,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15830,7 +16272,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15843,7 +16285,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Abort) GetSession() string {
@@ -15892,7 +16334,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15904,7 +16346,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15917,7 +16359,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -15947,7 +16389,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15959,7 +16401,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15972,7 +16414,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -16004,7 +16446,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16016,7 +16458,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16029,7 +16471,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *MapInfo) GetName() string {
@@ -16076,7 +16518,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16088,7 +16530,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16101,7 +16543,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *MapRange) GetMap() string {
@@ -16166,7 +16608,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16178,7 +16620,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16191,7 +16633,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -16218,7 +16660,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16230,7 +16672,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16243,7 +16685,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -16263,7 +16705,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16275,7 +16717,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16288,7 +16730,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -16308,7 +16750,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16320,7 +16762,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16333,7 +16775,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -16352,7 +16794,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16364,7 +16806,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16377,7 +16819,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -16390,7 +16832,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16402,7 +16844,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16415,7 +16857,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -16441,7 +16883,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16453,7 +16895,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16466,7 +16908,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -16517,7 +16959,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16529,7 +16971,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16542,7 +16984,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *AppSocket) GetName() string {
@@ -16576,7 +17018,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16588,7 +17030,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16601,7 +17043,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -16645,7 +17087,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16657,7 +17099,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16670,7 +17112,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -16719,7 +17161,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16731,7 +17173,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16744,7 +17186,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -16821,7 +17263,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16833,7 +17275,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16846,7 +17288,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -16875,7 +17317,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16887,7 +17329,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16900,7 +17342,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -16920,7 +17362,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16932,7 +17374,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16945,7 +17387,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -16968,7 +17410,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16980,7 +17422,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16993,7 +17435,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -17036,7 +17478,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17048,7 +17490,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17061,7 +17503,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -17123,7 +17565,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xc2\x13\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xe4\x13\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -17224,7 +17666,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vsame_commit\x18\x9b\x03 \x01(\tR\n" +
 	"sameCommit\x12&\n" +
 	"\x0eneeded_version\x18\x90\x03 \x01(\tR\rneededVersion\x12$\n" +
-	"\rtried_version\x18\x91\x03 \x01(\tR\ftriedVersion\"\xa5\x04\n" +
+	"\rtried_version\x18\x91\x03 \x01(\tR\ftriedVersion\x12 \n" +
+	"\vrepaired_as\x18\xe2\x04 \x01(\fR\n" +
+	"repairedAs\"\xa5\x04\n" +
 	"\x04Step\x12\x1a\n" +
 	"\bworkflow\x18\x01 \x01(\x04R\bworkflow\x12\x12\n" +
 	"\x04part\x18\x02 \x01(\rR\x04part\x12\x16\n" +
@@ -17492,7 +17936,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
 	"\x04step\x18\x03 \x01(\v2\r.flow.v1.StepR\x04step\x12\x14\n" +
 	"\x05takes\x18\x04 \x01(\fR\x05takes\x12\x18\n" +
-	"\aearlier\x18\x05 \x03(\fR\aearlier:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xac\x02\n" +
+	"\aearlier\x18\x05 \x03(\fR\aearlier:\f\x8a\xb5\x18\b\b\x1b\x10\x01\x18\x00 \x01\"\xc5\x02\n" +
 	"\tEndedStep\x12!\n" +
 	"\x04step\x18\x01 \x01(\v2\r.flow.v1.StepR\x04step\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\fR\x04call\x12(\n" +
@@ -17502,7 +17946,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04next\x18\x06 \x01(\v2\x16.flow.v1.StartWorkflowR\x04next\x12\x16\n" +
 	"\x06brings\x18\a \x03(\fR\x06brings\x12\x14\n" +
 	"\x05taken\x18\b \x01(\bR\x05taken\x12\x16\n" +
-	"\x06parent\x18\t \x01(\fR\x06parent:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"\xa0\x01\n" +
+	"\x06parent\x18\t \x01(\fR\x06parent\x12\x17\n" +
+	"\x06commit\x18\xe2\x04 \x01(\tR\x06commit:\f\x8a\xb5\x18\b\b\x1c\x10\x01\x18\x00 \x01\"\xa0\x01\n" +
 	"\bThrottle\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x18\n" +
 	"\asources\x18\x02 \x03(\tR\asources\x12\x12\n" +
@@ -17938,7 +18383,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xba\x01\x10\x02\x18\x00 \x01\"O\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xf7\x05\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xb6\x06\n" +
 	"\aChanges\x12\x18\n" +
 	"\x04base\x18\xa2\x02 \x01(\tH\x00R\x04base\x88\x01\x01\x12\x1c\n" +
 	"\tload_time\x18\xa3\x02 \x01(\x03R\bloadTime\x12,\n" +
@@ -17961,7 +18406,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04line\x18\x13 \x01(\tR\x04line\x12*\n" +
 	"\x05waits\x18\x82\x01 \x03(\v2\x13.flow.v1.JournalRefR\x05waits\x12\x15\n" +
 	"\x05items\x18\x8c\x01 \x03(\fR\x05items\x12,\n" +
-	"\areplies\x18\x96\x01 \x03(\v2\x11.flow.v1.AskReplyR\arepliesB\a\n" +
+	"\areplies\x18\x96\x01 \x03(\v2\x11.flow.v1.AskReplyR\areplies\x12\x19\n" +
+	"\apatches\x18\xe2\x04 \x03(\tR\apatches\x12\"\n" +
+	"\fold_branches\x18\xe3\x04 \x03(\tR\voldBranchesB\a\n" +
 	"\x05_base\"Z\n" +
 	"\bAskReply\x12\x10\n" +
 	"\x03ask\x18\x01 \x01(\fR\x03ask\x12\x14\n" +
@@ -18017,7 +18464,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05items\x18\x06 \x03(\fR\x05items\x12\x1e\n" +
 	"\n" +
 	"checkpoint\x18\a \x01(\fR\n" +
-	"checkpoint:\f\x8a\xb5\x18\b\b6\x10\x01\x18\x00 \x01\"\xc7\x02\n" +
+	"checkpoint:\f\x8a\xb5\x18\b\b6\x10\x01\x18\x00 \x01\"\xe0\x02\n" +
 	"\tTurnInput\x12&\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x12.flow.v1.InputKindR\x04kind\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x12\n" +
@@ -18031,7 +18478,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06reason\x18\n" +
 	" \x01(\tR\x06reason\x12\x10\n" +
 	"\x03ask\x18\v \x01(\fR\x03ask\x12\x14\n" +
-	"\x05order\x18\f \x01(\x04R\x05order\"\xdc\x02\n" +
+	"\x05order\x18\f \x01(\x04R\x05order\x12\x17\n" +
+	"\x06commit\x18\xe2\x04 \x01(\tR\x06commit\"\xf7\x02\n" +
 	"\x04Turn\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12*\n" +
@@ -18045,7 +18493,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vnext_answer\x18\n" +
 	" \x01(\x03R\n" +
 	"nextAnswer\x12\x19\n" +
-	"\aattempt\x18\x8c\x01 \x01(\rR\aattempt\"\xa5\x02\n" +
+	"\aattempt\x18\x8c\x01 \x01(\rR\aattempt\x12\x19\n" +
+	"\apatches\x18\xe2\x04 \x03(\tR\apatches\"\xcf\x02\n" +
 	"\tTurnStart\x12!\n" +
 	"\x04turn\x18\x01 \x01(\v2\r.flow.v1.TurnR\x04turn\x12\x12\n" +
 	"\x04seed\x18\x02 \x01(\fR\x04seed\x12\x14\n" +
@@ -18056,7 +18505,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aruntime\x18\a \x01(\tR\aruntime\x12\x18\n" +
 	"\aversion\x18\b \x01(\rR\aversion\x12'\n" +
 	"\x04step\x18\x8c\x01 \x01(\v2\x12.flow.v1.StepStartR\x04step\x12\x19\n" +
-	"\arewinds\x18\xd6\x03 \x01(\rR\arewinds\"\xa6\x01\n" +
+	"\arewinds\x18\xd6\x03 \x01(\rR\arewinds\x12(\n" +
+	"\x0frecords_patches\x18\xe2\x04 \x01(\bR\x0erecordsPatches\"\xa6\x01\n" +
 	"\tStepStart\x12\x16\n" +
 	"\x06parent\x18\x01 \x01(\fR\x06parent\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x18\n" +
@@ -18091,7 +18541,31 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\askipped\x18\x01 \x01(\bR\askipped\x12\x12\n" +
 	"\x04turn\x18\x02 \x01(\rR\x04turn\x12\x1a\n" +
 	"\bchildren\x18\x03 \x01(\rR\bchildren\x12#\n" +
-	"\ropen_children\x18\x04 \x01(\rR\fopenChildren\"<\n" +
+	"\ropen_children\x18\x04 \x01(\rR\fopenChildren\"\xa3\x02\n" +
+	"\n" +
+	"RepairCall\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
+	"\x02by\x18\x02 \x01(\tR\x02by\x12\x12\n" +
+	"\x04step\x18\x03 \x01(\tR\x04step\x12\x12\n" +
+	"\x04code\x18\x04 \x01(\tR\x04code\x12\x12\n" +
+	"\x04from\x18\x05 \x01(\tR\x04from\x12+\n" +
+	"\x11allow_compensated\x18\x06 \x01(\bR\x10allowCompensated\x12\x10\n" +
+	"\x03key\x18\a \x01(\tR\x03key\x12\x1c\n" +
+	"\tprocessor\x18\b \x01(\tR\tprocessor\x12\x18\n" +
+	"\aserving\x18\t \x01(\tR\aserving\x120\n" +
+	"\bchildren\x18\n" +
+	" \x03(\v2\x14.flow.v1.ChildCommitR\bchildren:\f\x8a\xb5\x18\b\bY\x10\x01\x18\x00 \x01\"9\n" +
+	"\vChildCommit\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x16\n" +
+	"\x06commit\x18\x02 \x01(\tR\x06commit\"\xd0\x01\n" +
+	"\fRepairedCall\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12-\n" +
+	"\aoutcome\x18\x02 \x01(\x0e2\x13.flow.v1.CallRepairR\aoutcome\x12'\n" +
+	"\x04plan\x18\x03 \x01(\v2\x13.flow.v1.RewindPlanR\x04plan\x12\x14\n" +
+	"\x05rerun\x18\x04 \x01(\tR\x05rerun\x12\x16\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04from\x18\x06 \x01(\tR\x04from\x12\x16\n" +
+	"\x06socket\x18\a \x01(\tR\x06socket\"<\n" +
 	"\bRetryNow\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by:\f\x8a\xb5\x18\b\bR\x10\x01\x18\x00 \x01\",\n" +
@@ -18270,12 +18744,13 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05email\x18\x04 \x01(\tR\x05email\x12\x0e\n" +
 	"\x02id\x18\x05 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xa2\x01\x10\x02\x18\x00 \x00\"\x85\x01\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xa2\x01\x10\x02\x18\x00 \x00\"\x9e\x01\n" +
 	"\n" +
 	"RecordEdit\x12!\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\r.flow.v1.KindR\x04kind\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
-	"\x05field\x18\x03 \x01(\tR\x05field\x12\x1b\n" +
+	"\x05field\x18\x03 \x01(\tR\x05field\x12\x17\n" +
+	"\x06detail\x18\xe2\x04 \x01(\tR\x06detail\x12\x1b\n" +
 	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\x83\x01\x10\x02\x18\x00 \x00\"\xa1\x01\n" +
 	"\x0eReviewManifest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1a\n" +
@@ -18421,10 +18896,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tCompleted\x12\x14\n" +
 	"\x05stale\x18\x01 \x01(\bR\x05stale\x12(\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12$\n" +
-	"\rclaim_refused\x18\xba\x04 \x01(\bR\fclaimRefused\"[\n" +
+	"\rclaim_refused\x18\xba\x04 \x01(\bR\fclaimRefused\"\xac\x01\n" +
 	"\tCallReply\x12!\n" +
 	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\x12+\n" +
-	"\x06rewind\x18\x02 \x01(\v2\x13.flow.v1.RewindPlanR\x06rewind\"\xbb\x01\n" +
+	"\x06rewind\x18\x02 \x01(\v2\x13.flow.v1.RewindPlanR\x06rewind\x12.\n" +
+	"\x06repair\x18\xe2\x04 \x01(\v2\x15.flow.v1.RepairedCallR\x06repair\x12\x1f\n" +
+	"\n" +
+	"unresolved\x18\xe3\x04 \x03(\fR\n" +
+	"unresolved\"\xbb\x01\n" +
 	"\n" +
 	"DeadLetter\x12!\n" +
 	"\x04call\x18\x01 \x01(\v2\r.flow.v1.CallR\x04call\x12\x12\n" +
@@ -18634,7 +19113,22 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tInputKind\x12\x11\n" +
 	"\rINPUT_OUTCOME\x10\x00\x12\x0f\n" +
 	"\vINPUT_EVENT\x10\x01\x12\x10\n" +
-	"\fINPUT_CANCEL\x10\x02*\xae\x01\n" +
+	"\fINPUT_CANCEL\x10\x02*\xb8\x02\n" +
+	"\n" +
+	"CallRepair\x12\x1a\n" +
+	"\x16CALL_REPAIR_UNAFFECTED\x10\x00\x12\x17\n" +
+	"\x13CALL_REPAIR_REWOUND\x10\x01\x12\x15\n" +
+	"\x11CALL_REPAIR_RERUN\x10\x02\x12\x19\n" +
+	"\x15CALL_REPAIR_HAS_RERUN\x10\x03\x12\x17\n" +
+	"\x13CALL_REPAIR_CURRENT\x10\x04\x12\x15\n" +
+	"\x11CALL_REPAIR_ENDED\x10\x05\x12\x15\n" +
+	"\x11CALL_REPAIR_CHILD\x10\x06\x12\x17\n" +
+	"\x13CALL_REPAIR_UNKNOWN\x10\a\x12\x1b\n" +
+	"\x17CALL_REPAIR_COMPENSATED\x10\b\x12\x16\n" +
+	"\x12CALL_REPAIR_DENIED\x10\t\x12\x16\n" +
+	"\x12CALL_REPAIR_FAILED\x10\n" +
+	"\x12\x16\n" +
+	"\x12CALL_REPAIR_PINNED\x10\v*\xae\x01\n" +
 	"\tErrorKind\x12\x15\n" +
 	"\x11ERROR_UNSPECIFIED\x10\x00\x12\v\n" +
 	"\aINVALID\x10\x01\x12\r\n" +
@@ -18667,8 +19161,8 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 	return file_messages_commands_proto_rawDescData
 }
 
-var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 192)
+var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 195)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -18679,422 +19173,430 @@ var file_messages_commands_proto_goTypes = []any{
 	(Outcome)(0),                // 6: flow.v1.Outcome
 	(RequestKind)(0),            // 7: flow.v1.RequestKind
 	(InputKind)(0),              // 8: flow.v1.InputKind
-	(ErrorKind)(0),              // 9: flow.v1.ErrorKind
-	(Again)(0),                  // 10: flow.v1.Again
-	(*Arguments)(nil),           // 11: flow.v1.Arguments
-	(*NamedValue)(nil),          // 12: flow.v1.NamedValue
-	(*Failure)(nil),             // 13: flow.v1.Failure
-	(*Event)(nil),               // 14: flow.v1.Event
-	(*Call)(nil),                // 15: flow.v1.Call
-	(*Step)(nil),                // 16: flow.v1.Step
-	(*Closure)(nil),             // 17: flow.v1.Closure
-	(*InheritedCode)(nil),       // 18: flow.v1.InheritedCode
-	(*Loop)(nil),                // 19: flow.v1.Loop
-	(*StepPolicy)(nil),          // 20: flow.v1.StepPolicy
-	(*Awaited)(nil),             // 21: flow.v1.Awaited
-	(*Arrival)(nil),             // 22: flow.v1.Arrival
-	(*Enqueue)(nil),             // 23: flow.v1.Enqueue
-	(*Arrive)(nil),              // 24: flow.v1.Arrive
-	(*ConfigureQueue)(nil),      // 25: flow.v1.ConfigureQueue
-	(*Binding)(nil),             // 26: flow.v1.Binding
-	(*Bind)(nil),                // 27: flow.v1.Bind
-	(*RemoveQueue)(nil),         // 28: flow.v1.RemoveQueue
-	(*Publish)(nil),             // 29: flow.v1.Publish
-	(*FanOut)(nil),              // 30: flow.v1.FanOut
-	(*Copy)(nil),                // 31: flow.v1.Copy
-	(*RedriveDead)(nil),         // 32: flow.v1.RedriveDead
-	(*DropDead)(nil),            // 33: flow.v1.DropDead
-	(*EditDead)(nil),            // 34: flow.v1.EditDead
-	(*Part)(nil),                // 35: flow.v1.Part
-	(*Evaluation)(nil),          // 36: flow.v1.Evaluation
-	(*Variable)(nil),            // 37: flow.v1.Variable
-	(*StartWorkflow)(nil),       // 38: flow.v1.StartWorkflow
-	(*Rerun)(nil),               // 39: flow.v1.Rerun
-	(*Place)(nil),               // 40: flow.v1.Place
-	(*Steer)(nil),               // 41: flow.v1.Steer
-	(*Answer)(nil),              // 42: flow.v1.Answer
-	(*Ask)(nil),                 // 43: flow.v1.Ask
-	(*AnswerSocket)(nil),        // 44: flow.v1.AnswerSocket
-	(*Undelivered)(nil),         // 45: flow.v1.Undelivered
-	(*BeginStep)(nil),           // 46: flow.v1.BeginStep
-	(*EndedStep)(nil),           // 47: flow.v1.EndedStep
-	(*Throttle)(nil),            // 48: flow.v1.Throttle
-	(*PutChunk)(nil),            // 49: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),        // 50: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),         // 51: flow.v1.EnqueueLane
-	(*Grant)(nil),               // 52: flow.v1.Grant
-	(*Revoke)(nil),              // 53: flow.v1.Revoke
-	(*EndSession)(nil),          // 54: flow.v1.EndSession
-	(*ExpireSlots)(nil),         // 55: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),         // 56: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),          // 57: flow.v1.ForgetNode
-	(*Complete)(nil),            // 58: flow.v1.Complete
-	(*CompleteBatch)(nil),       // 59: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 60: flow.v1.Cancel
-	(*BlockParent)(nil),         // 61: flow.v1.BlockParent
-	(*Tick)(nil),                // 62: flow.v1.Tick
-	(*ClockGap)(nil),            // 63: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 64: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 65: flow.v1.ConfigureProcessor
-	(*CanaryRoute)(nil),         // 66: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 67: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 68: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 69: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 70: flow.v1.ConfigureSocket
-	(*Schedule)(nil),            // 71: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 72: flow.v1.ScheduleState
-	(*Leap)(nil),                // 73: flow.v1.Leap
-	(*FireSchedule)(nil),        // 74: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 75: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 76: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 77: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 78: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 79: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 80: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 81: flow.v1.Backfill
-	(*Ticked)(nil),              // 82: flow.v1.Ticked
-	(*Retention)(nil),           // 83: flow.v1.Retention
-	(*PlugTo)(nil),              // 84: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 85: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 86: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 87: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 88: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 89: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 90: flow.v1.Ingest
-	(*IngestItem)(nil),          // 91: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 92: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 93: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 94: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 95: flow.v1.Deliver
-	(*Parcel)(nil),              // 96: flow.v1.Parcel
-	(*Delivered)(nil),           // 97: flow.v1.Delivered
-	(*KeyRules)(nil),            // 98: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 99: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 100: flow.v1.SetState
-	(*DeclaredIndex)(nil),       // 101: flow.v1.DeclaredIndex
-	(*ConfigureIndexes)(nil),    // 102: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 103: flow.v1.PruneIndexes
-	(*RemoveClass)(nil),         // 104: flow.v1.RemoveClass
-	(*Changes)(nil),             // 105: flow.v1.Changes
-	(*AskReply)(nil),            // 106: flow.v1.AskReply
-	(*JournalRef)(nil),          // 107: flow.v1.JournalRef
-	(*Reminder)(nil),            // 108: flow.v1.Reminder
-	(*Request)(nil),             // 109: flow.v1.Request
-	(*SendCall)(nil),            // 110: flow.v1.SendCall
-	(*AppendItems)(nil),         // 111: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 112: flow.v1.TurnInput
-	(*Turn)(nil),                // 113: flow.v1.Turn
-	(*TurnStart)(nil),           // 114: flow.v1.TurnStart
-	(*StepStart)(nil),           // 115: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 116: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 117: flow.v1.Orphan
-	(*RerunCall)(nil),           // 118: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 119: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 120: flow.v1.RewindPlan
-	(*RetryNow)(nil),            // 121: flow.v1.RetryNow
-	(*EraseCalls)(nil),          // 122: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 123: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 124: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 125: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 126: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 127: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 128: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 129: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 130: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 131: flow.v1.Found
-	(*NodeInfo)(nil),            // 132: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 133: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 134: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 135: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 136: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 137: flow.v1.EndRepair
-	(*NodeRemove)(nil),          // 138: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 139: flow.v1.Rebalance
-	(*Create)(nil),              // 140: flow.v1.Create
-	(*By)(nil),                  // 141: flow.v1.By
-	(*Function)(nil),            // 142: flow.v1.Function
-	(*Parameter)(nil),           // 143: flow.v1.Parameter
-	(*Update)(nil),              // 144: flow.v1.Update
-	(*Delete)(nil),              // 145: flow.v1.Delete
-	(*StoreCommit)(nil),         // 146: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 147: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 148: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 149: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 150: flow.v1.ReviewManifest
-	(*StagedSettings)(nil),      // 151: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 152: flow.v1.Rollback
-	(*DecideCanary)(nil),        // 153: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 154: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 155: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 156: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 157: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 158: flow.v1.SocketPlace
-	(*Point)(nil),               // 159: flow.v1.Point
-	(*ModelChange)(nil),         // 160: flow.v1.ModelChange
-	(*Report)(nil),              // 161: flow.v1.Report
-	(*DeploymentReport)(nil),    // 162: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 163: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 164: flow.v1.RaiseFeatureLevel
-	(*RecordBackup)(nil),        // 165: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 166: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 167: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 168: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 169: flow.v1.ErrorInfo
-	(*Location)(nil),            // 170: flow.v1.Location
-	(*Reply)(nil),               // 171: flow.v1.Reply
-	(*Replies)(nil),             // 172: flow.v1.Replies
-	(*ChunkPut)(nil),            // 173: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 174: flow.v1.Enqueued
-	(*Changed)(nil),             // 175: flow.v1.Changed
-	(*Deliveries)(nil),          // 176: flow.v1.Deliveries
-	(*Completed)(nil),           // 177: flow.v1.Completed
-	(*CallReply)(nil),           // 178: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 179: flow.v1.DeadLetter
-	(*Start)(nil),               // 180: flow.v1.Start
-	(*Abort)(nil),               // 181: flow.v1.Abort
-	(*MapWrites)(nil),           // 182: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 183: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 184: flow.v1.MapInfo
-	(*MapRange)(nil),            // 185: flow.v1.MapRange
-	(*MapPage)(nil),             // 186: flow.v1.MapPage
-	(*Notified)(nil),            // 187: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 188: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 189: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 190: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 191: flow.v1.Ended
-	(*Manifest)(nil),            // 192: flow.v1.Manifest
-	(*AppSocket)(nil),           // 193: flow.v1.AppSocket
-	(*Progress)(nil),            // 194: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 195: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 196: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 197: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 198: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 199: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 200: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 201: flow.v1.LeaseBlobs
-	nil,                         // 202: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 203: flow.v1.FunctionKind
-	(*Code)(nil),                // 204: flow.v1.Code
-	(*ExternalCode)(nil),        // 205: flow.v1.ExternalCode
-	(*Object)(nil),              // 206: flow.v1.Object
-	(*Setting)(nil),             // 207: flow.v1.Setting
-	(*Webhook)(nil),             // 208: flow.v1.Webhook
-	(ArgumentKind)(0),           // 209: flow.v1.ArgumentKind
-	(Kind)(0),                   // 210: flow.v1.Kind
-	(*StoredCommit)(nil),        // 211: flow.v1.StoredCommit
-	(*Socket)(nil),              // 212: flow.v1.Socket
-	(*BuildProblem)(nil),        // 213: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 214: flow.v1.BackupStatus
+	(CallRepair)(0),             // 9: flow.v1.CallRepair
+	(ErrorKind)(0),              // 10: flow.v1.ErrorKind
+	(Again)(0),                  // 11: flow.v1.Again
+	(*Arguments)(nil),           // 12: flow.v1.Arguments
+	(*NamedValue)(nil),          // 13: flow.v1.NamedValue
+	(*Failure)(nil),             // 14: flow.v1.Failure
+	(*Event)(nil),               // 15: flow.v1.Event
+	(*Call)(nil),                // 16: flow.v1.Call
+	(*Step)(nil),                // 17: flow.v1.Step
+	(*Closure)(nil),             // 18: flow.v1.Closure
+	(*InheritedCode)(nil),       // 19: flow.v1.InheritedCode
+	(*Loop)(nil),                // 20: flow.v1.Loop
+	(*StepPolicy)(nil),          // 21: flow.v1.StepPolicy
+	(*Awaited)(nil),             // 22: flow.v1.Awaited
+	(*Arrival)(nil),             // 23: flow.v1.Arrival
+	(*Enqueue)(nil),             // 24: flow.v1.Enqueue
+	(*Arrive)(nil),              // 25: flow.v1.Arrive
+	(*ConfigureQueue)(nil),      // 26: flow.v1.ConfigureQueue
+	(*Binding)(nil),             // 27: flow.v1.Binding
+	(*Bind)(nil),                // 28: flow.v1.Bind
+	(*RemoveQueue)(nil),         // 29: flow.v1.RemoveQueue
+	(*Publish)(nil),             // 30: flow.v1.Publish
+	(*FanOut)(nil),              // 31: flow.v1.FanOut
+	(*Copy)(nil),                // 32: flow.v1.Copy
+	(*RedriveDead)(nil),         // 33: flow.v1.RedriveDead
+	(*DropDead)(nil),            // 34: flow.v1.DropDead
+	(*EditDead)(nil),            // 35: flow.v1.EditDead
+	(*Part)(nil),                // 36: flow.v1.Part
+	(*Evaluation)(nil),          // 37: flow.v1.Evaluation
+	(*Variable)(nil),            // 38: flow.v1.Variable
+	(*StartWorkflow)(nil),       // 39: flow.v1.StartWorkflow
+	(*Rerun)(nil),               // 40: flow.v1.Rerun
+	(*Place)(nil),               // 41: flow.v1.Place
+	(*Steer)(nil),               // 42: flow.v1.Steer
+	(*Answer)(nil),              // 43: flow.v1.Answer
+	(*Ask)(nil),                 // 44: flow.v1.Ask
+	(*AnswerSocket)(nil),        // 45: flow.v1.AnswerSocket
+	(*Undelivered)(nil),         // 46: flow.v1.Undelivered
+	(*BeginStep)(nil),           // 47: flow.v1.BeginStep
+	(*EndedStep)(nil),           // 48: flow.v1.EndedStep
+	(*Throttle)(nil),            // 49: flow.v1.Throttle
+	(*PutChunk)(nil),            // 50: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),        // 51: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),         // 52: flow.v1.EnqueueLane
+	(*Grant)(nil),               // 53: flow.v1.Grant
+	(*Revoke)(nil),              // 54: flow.v1.Revoke
+	(*EndSession)(nil),          // 55: flow.v1.EndSession
+	(*ExpireSlots)(nil),         // 56: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),         // 57: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),          // 58: flow.v1.ForgetNode
+	(*Complete)(nil),            // 59: flow.v1.Complete
+	(*CompleteBatch)(nil),       // 60: flow.v1.CompleteBatch
+	(*Cancel)(nil),              // 61: flow.v1.Cancel
+	(*BlockParent)(nil),         // 62: flow.v1.BlockParent
+	(*Tick)(nil),                // 63: flow.v1.Tick
+	(*ClockGap)(nil),            // 64: flow.v1.ClockGap
+	(*SetDiskHold)(nil),         // 65: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),  // 66: flow.v1.ConfigureProcessor
+	(*CanaryRoute)(nil),         // 67: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 68: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 69: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 70: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 71: flow.v1.ConfigureSocket
+	(*Schedule)(nil),            // 72: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 73: flow.v1.ScheduleState
+	(*Leap)(nil),                // 74: flow.v1.Leap
+	(*FireSchedule)(nil),        // 75: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 76: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 77: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 78: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 79: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 80: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 81: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 82: flow.v1.Backfill
+	(*Ticked)(nil),              // 83: flow.v1.Ticked
+	(*Retention)(nil),           // 84: flow.v1.Retention
+	(*PlugTo)(nil),              // 85: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 86: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 87: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 88: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 89: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 90: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 91: flow.v1.Ingest
+	(*IngestItem)(nil),          // 92: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 93: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 94: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 95: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 96: flow.v1.Deliver
+	(*Parcel)(nil),              // 97: flow.v1.Parcel
+	(*Delivered)(nil),           // 98: flow.v1.Delivered
+	(*KeyRules)(nil),            // 99: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 100: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 101: flow.v1.SetState
+	(*DeclaredIndex)(nil),       // 102: flow.v1.DeclaredIndex
+	(*ConfigureIndexes)(nil),    // 103: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 104: flow.v1.PruneIndexes
+	(*RemoveClass)(nil),         // 105: flow.v1.RemoveClass
+	(*Changes)(nil),             // 106: flow.v1.Changes
+	(*AskReply)(nil),            // 107: flow.v1.AskReply
+	(*JournalRef)(nil),          // 108: flow.v1.JournalRef
+	(*Reminder)(nil),            // 109: flow.v1.Reminder
+	(*Request)(nil),             // 110: flow.v1.Request
+	(*SendCall)(nil),            // 111: flow.v1.SendCall
+	(*AppendItems)(nil),         // 112: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 113: flow.v1.TurnInput
+	(*Turn)(nil),                // 114: flow.v1.Turn
+	(*TurnStart)(nil),           // 115: flow.v1.TurnStart
+	(*StepStart)(nil),           // 116: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 117: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 118: flow.v1.Orphan
+	(*RerunCall)(nil),           // 119: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 120: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 121: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 122: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 123: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 124: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 125: flow.v1.RetryNow
+	(*EraseCalls)(nil),          // 126: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 127: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 128: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 129: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 130: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 131: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 132: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 133: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 134: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 135: flow.v1.Found
+	(*NodeInfo)(nil),            // 136: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 137: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 138: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 139: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 140: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 141: flow.v1.EndRepair
+	(*NodeRemove)(nil),          // 142: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 143: flow.v1.Rebalance
+	(*Create)(nil),              // 144: flow.v1.Create
+	(*By)(nil),                  // 145: flow.v1.By
+	(*Function)(nil),            // 146: flow.v1.Function
+	(*Parameter)(nil),           // 147: flow.v1.Parameter
+	(*Update)(nil),              // 148: flow.v1.Update
+	(*Delete)(nil),              // 149: flow.v1.Delete
+	(*StoreCommit)(nil),         // 150: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 151: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 152: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 153: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 154: flow.v1.ReviewManifest
+	(*StagedSettings)(nil),      // 155: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 156: flow.v1.Rollback
+	(*DecideCanary)(nil),        // 157: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 158: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 159: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 160: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 161: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 162: flow.v1.SocketPlace
+	(*Point)(nil),               // 163: flow.v1.Point
+	(*ModelChange)(nil),         // 164: flow.v1.ModelChange
+	(*Report)(nil),              // 165: flow.v1.Report
+	(*DeploymentReport)(nil),    // 166: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 167: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 168: flow.v1.RaiseFeatureLevel
+	(*RecordBackup)(nil),        // 169: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 170: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 171: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 172: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 173: flow.v1.ErrorInfo
+	(*Location)(nil),            // 174: flow.v1.Location
+	(*Reply)(nil),               // 175: flow.v1.Reply
+	(*Replies)(nil),             // 176: flow.v1.Replies
+	(*ChunkPut)(nil),            // 177: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 178: flow.v1.Enqueued
+	(*Changed)(nil),             // 179: flow.v1.Changed
+	(*Deliveries)(nil),          // 180: flow.v1.Deliveries
+	(*Completed)(nil),           // 181: flow.v1.Completed
+	(*CallReply)(nil),           // 182: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 183: flow.v1.DeadLetter
+	(*Start)(nil),               // 184: flow.v1.Start
+	(*Abort)(nil),               // 185: flow.v1.Abort
+	(*MapWrites)(nil),           // 186: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 187: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 188: flow.v1.MapInfo
+	(*MapRange)(nil),            // 189: flow.v1.MapRange
+	(*MapPage)(nil),             // 190: flow.v1.MapPage
+	(*Notified)(nil),            // 191: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 192: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 193: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 194: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 195: flow.v1.Ended
+	(*Manifest)(nil),            // 196: flow.v1.Manifest
+	(*AppSocket)(nil),           // 197: flow.v1.AppSocket
+	(*Progress)(nil),            // 198: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 199: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 200: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 201: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 202: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 203: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 204: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 205: flow.v1.LeaseBlobs
+	nil,                         // 206: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 207: flow.v1.FunctionKind
+	(*Code)(nil),                // 208: flow.v1.Code
+	(*ExternalCode)(nil),        // 209: flow.v1.ExternalCode
+	(*Object)(nil),              // 210: flow.v1.Object
+	(*Setting)(nil),             // 211: flow.v1.Setting
+	(*Webhook)(nil),             // 212: flow.v1.Webhook
+	(ArgumentKind)(0),           // 213: flow.v1.ArgumentKind
+	(Kind)(0),                   // 214: flow.v1.Kind
+	(*StoredCommit)(nil),        // 215: flow.v1.StoredCommit
+	(*Socket)(nil),              // 216: flow.v1.Socket
+	(*BuildProblem)(nil),        // 217: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 218: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
-	12,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
-	13,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
-	13,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
+	13,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
+	14,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
+	14,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	0,   // 3: flow.v1.Call.state:type_name -> flow.v1.CallState
-	14,  // 4: flow.v1.Call.events:type_name -> flow.v1.Event
-	13,  // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
-	11,  // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
-	16,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
-	21,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	39,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	15,  // 4: flow.v1.Call.events:type_name -> flow.v1.Event
+	14,  // 5: flow.v1.Call.error:type_name -> flow.v1.Failure
+	12,  // 6: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
+	17,  // 7: flow.v1.Call.step:type_name -> flow.v1.Step
+	22,  // 8: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	40,  // 9: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
 	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
-	203, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	194, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
-	20,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
-	20,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	19,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	18,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
-	17,  // 17: flow.v1.Step.closure:type_name -> flow.v1.Closure
+	207, // 11: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	198, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	21,  // 13: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
+	21,  // 14: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	20,  // 15: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	19,  // 16: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
+	18,  // 17: flow.v1.Step.closure:type_name -> flow.v1.Closure
 	2,   // 18: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	11,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	11,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	20,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	83,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	26,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	11,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	29,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	31,  // 26: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	11,  // 27: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	12,  // 19: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	12,  // 20: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	21,  // 21: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
+	84,  // 22: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	27,  // 23: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	12,  // 24: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	30,  // 25: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	32,  // 26: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	12,  // 27: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
 	3,   // 28: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	11,  // 29: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	20,  // 30: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	36,  // 31: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	37,  // 32: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	12,  // 29: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	21,  // 30: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	37,  // 31: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	38,  // 32: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
 	4,   // 33: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	23,  // 34: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	35,  // 35: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	39,  // 36: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	40,  // 37: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	42,  // 38: flow.v1.Ask.answer:type_name -> flow.v1.Answer
-	23,  // 39: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
-	16,  // 40: flow.v1.Ask.step:type_name -> flow.v1.Step
-	42,  // 41: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
-	23,  // 42: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	16,  // 43: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	16,  // 44: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	24,  // 34: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	36,  // 35: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	40,  // 36: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	41,  // 37: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	43,  // 38: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	24,  // 39: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	17,  // 40: flow.v1.Ask.step:type_name -> flow.v1.Step
+	43,  // 41: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	24,  // 42: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	17,  // 43: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	17,  // 44: flow.v1.EndedStep.step:type_name -> flow.v1.Step
 	0,   // 45: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	13,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	38,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	11,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	20,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	96,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	14,  // 46: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	39,  // 47: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	12,  // 48: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	21,  // 49: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	97,  // 50: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	5,   // 51: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	56,  // 52: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	57,  // 52: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	6,   // 53: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	13,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	12,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	105, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	194, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	58,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	204, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	66,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	204, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	84,  // 62: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	85,  // 63: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	143, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	83,  // 65: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	71,  // 66: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	203, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	98,  // 68: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	71,  // 69: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	73,  // 70: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	11,  // 71: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	76,  // 72: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	11,  // 73: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	75,  // 74: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	79,  // 75: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	76,  // 76: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	75,  // 77: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	169, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	88,  // 79: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	91,  // 80: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	23,  // 81: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	50,  // 82: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	29,  // 83: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	91,  // 84: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	96,  // 85: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	101, // 86: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	141, // 87: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	109, // 88: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	108, // 89: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	182, // 90: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	21,  // 91: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	11,  // 92: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	107, // 93: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	107, // 94: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	107, // 95: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	106, // 96: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	13,  // 97: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	14,  // 54: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	13,  // 55: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	106, // 56: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	198, // 57: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	59,  // 58: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	208, // 59: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	67,  // 60: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	208, // 61: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	85,  // 62: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	86,  // 63: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	147, // 64: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	84,  // 65: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	72,  // 66: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	207, // 67: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	99,  // 68: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	72,  // 69: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	74,  // 70: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	12,  // 71: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	77,  // 72: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	12,  // 73: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	76,  // 74: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	80,  // 75: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	77,  // 76: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	76,  // 77: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	173, // 78: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	89,  // 79: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	92,  // 80: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	24,  // 81: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	51,  // 82: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	30,  // 83: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	92,  // 84: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	97,  // 85: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	102, // 86: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	145, // 87: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	110, // 88: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	109, // 89: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	186, // 90: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	22,  // 91: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	12,  // 92: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	108, // 93: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	108, // 94: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	108, // 95: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	107, // 96: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	14,  // 97: flow.v1.AskReply.error:type_name -> flow.v1.Failure
 	7,   // 98: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	11,  // 99: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	20,  // 100: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	13,  // 101: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	23,  // 102: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	16,  // 103: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	12,  // 99: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	21,  // 100: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	14,  // 101: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	24,  // 102: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	17,  // 103: flow.v1.SendCall.step:type_name -> flow.v1.Step
 	8,   // 104: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
 	0,   // 105: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	13,  // 106: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	112, // 107: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	109, // 108: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	113, // 109: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	113, // 110: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	115, // 111: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	203, // 112: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	116, // 113: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	23,  // 114: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	126, // 115: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	141, // 116: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	132, // 117: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	202, // 118: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	205, // 119: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	132, // 120: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	206, // 121: flow.v1.Create.object:type_name -> flow.v1.Object
-	142, // 122: flow.v1.Create.functions:type_name -> flow.v1.Function
-	193, // 123: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	141, // 124: flow.v1.Create.by:type_name -> flow.v1.By
-	143, // 125: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	203, // 126: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	207, // 127: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	208, // 128: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	209, // 129: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	210, // 130: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	206, // 131: flow.v1.Update.object:type_name -> flow.v1.Object
-	142, // 132: flow.v1.Update.functions:type_name -> flow.v1.Function
-	193, // 133: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	141, // 134: flow.v1.Update.by:type_name -> flow.v1.By
-	151, // 135: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	210, // 136: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	141, // 137: flow.v1.Delete.by:type_name -> flow.v1.By
-	211, // 138: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	141, // 139: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	141, // 140: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	141, // 141: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	210, // 142: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	141, // 143: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	169, // 144: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	212, // 145: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	212, // 146: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	151, // 147: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	141, // 148: flow.v1.Rollback.by:type_name -> flow.v1.By
-	155, // 149: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	160, // 150: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	141, // 151: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	158, // 152: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	159, // 153: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	140, // 154: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	144, // 155: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	145, // 156: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	162, // 157: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	206, // 158: flow.v1.Report.workers:type_name -> flow.v1.Object
-	192, // 159: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	213, // 160: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	192, // 161: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	167, // 162: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	214, // 163: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	167, // 164: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	9,   // 165: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	170, // 166: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	169, // 167: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	174, // 168: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	175, // 169: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	177, // 170: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	178, // 171: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	172, // 172: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	173, // 173: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	82,  // 174: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	197, // 175: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	171, // 176: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 177: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	206, // 178: flow.v1.Changed.object:type_name -> flow.v1.Object
-	176, // 179: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	206, // 180: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 181: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	15,  // 182: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	120, // 183: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	15,  // 184: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	11,  // 185: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	10,  // 186: flow.v1.Start.again:type_name -> flow.v1.Again
-	204, // 187: flow.v1.Start.code:type_name -> flow.v1.Code
-	203, // 188: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	114, // 189: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	184, // 190: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	183, // 191: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	183, // 192: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	72,  // 193: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	15,  // 194: flow.v1.Ended.call:type_name -> flow.v1.Call
-	142, // 195: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	193, // 196: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	212, // 197: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	195, // 198: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	195, // 199: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	196, // 200: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	196, // 201: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	196, // 202: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	203, // [203:203] is the sub-list for method output_type
-	203, // [203:203] is the sub-list for method input_type
-	203, // [203:203] is the sub-list for extension type_name
-	203, // [203:203] is the sub-list for extension extendee
-	0,   // [0:203] is the sub-list for field type_name
+	14,  // 106: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	113, // 107: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	110, // 108: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	114, // 109: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	114, // 110: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	116, // 111: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	207, // 112: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	117, // 113: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	24,  // 114: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	123, // 115: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 116: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	121, // 117: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	130, // 118: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	145, // 119: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	136, // 120: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	206, // 121: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	209, // 122: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	136, // 123: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	210, // 124: flow.v1.Create.object:type_name -> flow.v1.Object
+	146, // 125: flow.v1.Create.functions:type_name -> flow.v1.Function
+	197, // 126: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	145, // 127: flow.v1.Create.by:type_name -> flow.v1.By
+	147, // 128: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	207, // 129: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	211, // 130: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	212, // 131: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	213, // 132: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	214, // 133: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	210, // 134: flow.v1.Update.object:type_name -> flow.v1.Object
+	146, // 135: flow.v1.Update.functions:type_name -> flow.v1.Function
+	197, // 136: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	145, // 137: flow.v1.Update.by:type_name -> flow.v1.By
+	155, // 138: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	214, // 139: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	145, // 140: flow.v1.Delete.by:type_name -> flow.v1.By
+	215, // 141: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	145, // 142: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	145, // 143: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	145, // 144: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	214, // 145: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	145, // 146: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	173, // 147: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	216, // 148: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	216, // 149: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	155, // 150: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	145, // 151: flow.v1.Rollback.by:type_name -> flow.v1.By
+	159, // 152: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	164, // 153: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	145, // 154: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	162, // 155: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	163, // 156: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	144, // 157: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	148, // 158: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	149, // 159: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	166, // 160: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	210, // 161: flow.v1.Report.workers:type_name -> flow.v1.Object
+	196, // 162: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	217, // 163: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	196, // 164: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	171, // 165: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	218, // 166: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	171, // 167: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 168: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	174, // 169: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	173, // 170: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	178, // 171: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	179, // 172: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	181, // 173: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	182, // 174: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	176, // 175: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	177, // 176: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	83,  // 177: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	201, // 178: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	175, // 179: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 180: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	210, // 181: flow.v1.Changed.object:type_name -> flow.v1.Object
+	180, // 182: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	210, // 183: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 184: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	16,  // 185: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	121, // 186: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	124, // 187: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	16,  // 188: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	12,  // 189: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	11,  // 190: flow.v1.Start.again:type_name -> flow.v1.Again
+	208, // 191: flow.v1.Start.code:type_name -> flow.v1.Code
+	207, // 192: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	115, // 193: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	188, // 194: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	187, // 195: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	187, // 196: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	73,  // 197: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	16,  // 198: flow.v1.Ended.call:type_name -> flow.v1.Call
+	146, // 199: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	197, // 200: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	216, // 201: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	199, // 202: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	199, // 203: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	200, // 204: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	200, // 205: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	200, // 206: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	207, // [207:207] is the sub-list for method output_type
+	207, // [207:207] is the sub-list for method input_type
+	207, // [207:207] is the sub-list for extension type_name
+	207, // [207:207] is the sub-list for extension extendee
+	0,   // [0:207] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -19117,12 +19619,12 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[98].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[149].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[152].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[160].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[163].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -19138,8 +19640,8 @@ func file_messages_commands_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
-			NumEnums:      11,
-			NumMessages:   192,
+			NumEnums:      12,
+			NumMessages:   195,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

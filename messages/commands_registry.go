@@ -68,6 +68,7 @@ const (
 	CommandConfigureIndexes    CommandType = 86
 	CommandStoreCode           CommandType = 87
 	CommandPruneCode           CommandType = 88
+	CommandRepairCall          CommandType = 89
 	CommandPutBlobs            CommandType = 90
 	CommandSealBlobs           CommandType = 91
 	CommandSetUpload           CommandType = 92
@@ -173,6 +174,7 @@ var commands = [...]description{
 	CommandConfigureIndexes:    {make: func() proto.Message { return new(ConfigureIndexes) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandStoreCode:           {make: func() proto.Message { return new(StoreCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPruneCode:           {make: func() proto.Message { return new(PruneCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandRepairCall:          {make: func() proto.Message { return new(RepairCall) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPutBlobs:            {make: func() proto.Message { return new(PutBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSealBlobs:           {make: func() proto.Message { return new(SealBlobs) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetUpload:           {make: func() proto.Message { return new(SetUpload) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -342,6 +344,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandStoreCode, true
 	case *PruneCode:
 		return CommandPruneCode, true
+	case *RepairCall:
+		return CommandRepairCall, true
 	case *PutBlobs:
 		return CommandPutBlobs, true
 	case *SealBlobs:

@@ -4682,6 +4682,9 @@ type Audited struct {
 	Id   string `protobuf:"bytes,11,opt,name=id,proto3" json:"id,omitempty"`
 	// The names of the changed fields. Their values are never included.
 	Fields []string `protobuf:"bytes,12,rep,name=fields,proto3" json:"fields,omitempty"`
+	// What was done, if the fields do not say it, such as `paused=true` or `deleted`. It never contains
+	// a user's data. Empty below feature level 13.
+	Detail string `protobuf:"bytes,610,opt,name=detail,proto3" json:"detail,omitempty"`
 	// For a processor, the full hash of the newly requested code. Empty if the code did not change.
 	Commit        string `protobuf:"bytes,13,opt,name=commit,proto3" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4800,6 +4803,13 @@ func (x *Audited) GetFields() []string {
 		return x.Fields
 	}
 	return nil
+}
+
+func (x *Audited) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
 }
 
 func (x *Audited) GetCommit() string {
@@ -6599,7 +6609,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\tresources\x18\x03 \x03(\v2\x1d.flow.v1.Quota.ResourcesEntryB\x04\x98\xb5\x18\x01R\tresources\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xac\x02\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"\xc5\x02\n" +
 	"\aAudited\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
 	"\x05place\x18\x02 \x01(\rR\x05place\x12\x12\n" +
@@ -6613,7 +6623,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04name\x18\n" +
 	" \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\v \x01(\tR\x02id\x12\x16\n" +
-	"\x06fields\x18\f \x03(\tR\x06fields\x12\x16\n" +
+	"\x06fields\x18\f \x03(\tR\x06fields\x12\x17\n" +
+	"\x06detail\x18\xe2\x04 \x01(\tR\x06detail\x12\x16\n" +
 	"\x06commit\x18\r \x01(\tR\x06commit\"!\n" +
 	"\tPrivilege\x12\x14\n" +
 	"\x05right\x18\x01 \x01(\tR\x05right\"\xb9\x03\n" +

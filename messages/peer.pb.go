@@ -266,6 +266,7 @@ type QueryRequest struct {
 	//	*QueryRequest_Actors
 	//	*QueryRequest_Items
 	//	*QueryRequest_Journal
+	//	*QueryRequest_Repair
 	//	*QueryRequest_Pins
 	//	*QueryRequest_Code
 	//	*QueryRequest_Erasable
@@ -566,6 +567,15 @@ func (x *QueryRequest) GetJournal() *GetJournalRequest {
 	return nil
 }
 
+func (x *QueryRequest) GetRepair() *RepairCall {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Repair); ok {
+			return x.Repair
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetPins() *PinsQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Pins); ok {
@@ -838,6 +848,10 @@ type QueryRequest_Journal struct {
 	Journal *GetJournalRequest `protobuf:"bytes,83,opt,name=journal,proto3,oneof"` // the response has the call in call, and not in journal.call
 }
 
+type QueryRequest_Repair struct {
+	Repair *RepairCall `protobuf:"bytes,610,opt,name=repair,proto3,oneof"` // what it would be answered; from LevelBulkRepair on
+}
+
 type QueryRequest_Pins struct {
 	Pins *PinsQuery `protobuf:"bytes,84,opt,name=pins,proto3,oneof"`
 }
@@ -957,6 +971,8 @@ func (*QueryRequest_Actors) isQueryRequest_Query() {}
 func (*QueryRequest_Items) isQueryRequest_Query() {}
 
 func (*QueryRequest_Journal) isQueryRequest_Query() {}
+
+func (*QueryRequest_Repair) isQueryRequest_Query() {}
 
 func (*QueryRequest_Pins) isQueryRequest_Query() {}
 
@@ -2640,6 +2656,7 @@ type QueryResponse struct {
 	Actors         *ListActorsResponse    `protobuf:"bytes,81,opt,name=actors,proto3" json:"actors,omitempty"`
 	Items          *ItemsResponse         `protobuf:"bytes,82,opt,name=items,proto3" json:"items,omitempty"`
 	Journal        *Journal               `protobuf:"bytes,83,opt,name=journal,proto3" json:"journal,omitempty"`
+	Repair         *Reply                 `protobuf:"bytes,610,opt,name=repair,proto3" json:"repair,omitempty"`
 	Pins           []*Pin                 `protobuf:"bytes,84,rep,name=pins,proto3" json:"pins,omitempty"`
 	Code           *StoredCode            `protobuf:"bytes,450,opt,name=code,proto3" json:"code,omitempty"`
 	Erasable       *ErasablePage          `protobuf:"bytes,470,opt,name=erasable,proto3" json:"erasable,omitempty"`
@@ -2842,6 +2859,13 @@ func (x *QueryResponse) GetItems() *ItemsResponse {
 func (x *QueryResponse) GetJournal() *Journal {
 	if x != nil {
 		return x.Journal
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetRepair() *Reply {
+	if x != nil {
+		return x.Repair
 	}
 	return nil
 }
@@ -8344,7 +8368,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xcd\x11\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xfd\x11\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -8372,7 +8396,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\tmailboxes\x18P \x01(\v2\x1d.flow.v1.ListMailboxesRequestH\x00R\tmailboxes\x12.\n" +
 	"\x06actors\x18Q \x01(\v2\x14.flow.v1.ActorsQueryH\x00R\x06actors\x12-\n" +
 	"\x05items\x18R \x01(\v2\x15.flow.v1.ItemsRequestH\x00R\x05items\x126\n" +
-	"\ajournal\x18S \x01(\v2\x1a.flow.v1.GetJournalRequestH\x00R\ajournal\x12(\n" +
+	"\ajournal\x18S \x01(\v2\x1a.flow.v1.GetJournalRequestH\x00R\ajournal\x12.\n" +
+	"\x06repair\x18\xe2\x04 \x01(\v2\x13.flow.v1.RepairCallH\x00R\x06repair\x12(\n" +
 	"\x04pins\x18T \x01(\v2\x12.flow.v1.PinsQueryH\x00R\x04pins\x12)\n" +
 	"\x04code\x18\xc2\x03 \x01(\v2\x12.flow.v1.CodeQueryH\x00R\x04code\x125\n" +
 	"\berasable\x18\xd6\x03 \x01(\v2\x16.flow.v1.ErasableQueryH\x00R\berasable\x125\n" +
@@ -8521,7 +8546,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xd5\x0e\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xfe\x0e\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -8544,7 +8569,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\tmailboxes\x18P \x01(\v2\x1e.flow.v1.ListMailboxesResponseR\tmailboxes\x123\n" +
 	"\x06actors\x18Q \x01(\v2\x1b.flow.v1.ListActorsResponseR\x06actors\x12,\n" +
 	"\x05items\x18R \x01(\v2\x16.flow.v1.ItemsResponseR\x05items\x12*\n" +
-	"\ajournal\x18S \x01(\v2\x10.flow.v1.JournalR\ajournal\x12 \n" +
+	"\ajournal\x18S \x01(\v2\x10.flow.v1.JournalR\ajournal\x12'\n" +
+	"\x06repair\x18\xe2\x04 \x01(\v2\x0e.flow.v1.ReplyR\x06repair\x12 \n" +
 	"\x04pins\x18T \x03(\v2\f.flow.v1.PinR\x04pins\x12(\n" +
 	"\x04code\x18\xc2\x03 \x01(\v2\x13.flow.v1.StoredCodeR\x04code\x122\n" +
 	"\berasable\x18\xd6\x03 \x01(\v2\x15.flow.v1.ErasablePageR\berasable\x123\n" +
@@ -9113,48 +9139,49 @@ var file_messages_peer_proto_goTypes = []any{
 	(*ListMailboxesRequest)(nil),    // 118: flow.v1.ListMailboxesRequest
 	(*ItemsRequest)(nil),            // 119: flow.v1.ItemsRequest
 	(*GetJournalRequest)(nil),       // 120: flow.v1.GetJournalRequest
-	(*GetDemandRequest)(nil),        // 121: flow.v1.GetDemandRequest
-	(*Sight)(nil),                   // 122: flow.v1.Sight
-	(CallState)(0),                  // 123: flow.v1.CallState
-	(*Progress)(nil),                // 124: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 125: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 126: flow.v1.DeadLetter
-	(*Call)(nil),                    // 127: flow.v1.Call
-	(*Gate)(nil),                    // 128: flow.v1.Gate
-	(*ScheduleState)(nil),           // 129: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 130: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 131: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 132: flow.v1.Replies
-	(*SinkProgress)(nil),            // 133: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 134: flow.v1.SourceReport
-	(*Pressure)(nil),                // 135: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 136: flow.v1.ListMailboxesResponse
-	(*ListActorsResponse)(nil),      // 137: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 138: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 139: flow.v1.Journal
-	(*MapPage)(nil),                 // 140: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 141: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 142: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 143: flow.v1.BlobRecords
-	(*Recording)(nil),               // 144: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 145: flow.v1.CanaryCounts
-	(*EraseActor)(nil),              // 146: flow.v1.EraseActor
-	(*Start)(nil),                   // 147: flow.v1.Start
-	(*Enqueue)(nil),                 // 148: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 149: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 150: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 151: flow.v1.Notice
-	(*LogPlace)(nil),                // 152: flow.v1.LogPlace
-	(*Manifest)(nil),                // 153: flow.v1.Manifest
-	(*Code)(nil),                    // 154: flow.v1.Code
-	(*Function)(nil),                // 155: flow.v1.Function
-	(*MapRange)(nil),                // 156: flow.v1.MapRange
-	(*ActorFilter)(nil),             // 157: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 158: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 159: flow.v1.Object
-	(*Repository)(nil),              // 160: flow.v1.Repository
-	(*SetUpload)(nil),               // 161: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 162: flow.v1.BlobRecord
+	(*RepairCall)(nil),              // 121: flow.v1.RepairCall
+	(*GetDemandRequest)(nil),        // 122: flow.v1.GetDemandRequest
+	(*Sight)(nil),                   // 123: flow.v1.Sight
+	(CallState)(0),                  // 124: flow.v1.CallState
+	(*Progress)(nil),                // 125: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 126: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 127: flow.v1.DeadLetter
+	(*Call)(nil),                    // 128: flow.v1.Call
+	(*Gate)(nil),                    // 129: flow.v1.Gate
+	(*ScheduleState)(nil),           // 130: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 131: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 132: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 133: flow.v1.Replies
+	(*SinkProgress)(nil),            // 134: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 135: flow.v1.SourceReport
+	(*Pressure)(nil),                // 136: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 137: flow.v1.ListMailboxesResponse
+	(*ListActorsResponse)(nil),      // 138: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 139: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 140: flow.v1.Journal
+	(*MapPage)(nil),                 // 141: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 142: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 143: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 144: flow.v1.BlobRecords
+	(*Recording)(nil),               // 145: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 146: flow.v1.CanaryCounts
+	(*EraseActor)(nil),              // 147: flow.v1.EraseActor
+	(*Start)(nil),                   // 148: flow.v1.Start
+	(*Enqueue)(nil),                 // 149: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 150: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 151: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 152: flow.v1.Notice
+	(*LogPlace)(nil),                // 153: flow.v1.LogPlace
+	(*Manifest)(nil),                // 154: flow.v1.Manifest
+	(*Code)(nil),                    // 155: flow.v1.Code
+	(*Function)(nil),                // 156: flow.v1.Function
+	(*MapRange)(nil),                // 157: flow.v1.MapRange
+	(*ActorFilter)(nil),             // 158: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 159: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 160: flow.v1.Object
+	(*Repository)(nil),              // 161: flow.v1.Repository
+	(*SetUpload)(nil),               // 162: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 163: flow.v1.BlobRecord
 }
 var file_messages_peer_proto_depIdxs = []int32{
 	113, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
@@ -9183,119 +9210,121 @@ var file_messages_peer_proto_depIdxs = []int32{
 	82,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
 	119, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
 	120, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	86,  // 26: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	83,  // 27: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
-	32,  // 28: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
-	35,  // 29: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
-	80,  // 30: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
-	81,  // 31: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
-	67,  // 32: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	70,  // 33: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	72,  // 34: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
-	8,   // 35: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	101, // 36: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	102, // 37: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	89,  // 38: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	20,  // 39: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	108, // 40: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	87,  // 41: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	121, // 42: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	114, // 43: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	122, // 44: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	110, // 45: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	111, // 46: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	123, // 47: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	124, // 48: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	112, // 49: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	19,  // 50: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	16,  // 51: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	125, // 52: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	126, // 53: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	127, // 54: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	36,  // 55: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	37,  // 56: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	128, // 57: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	25,  // 58: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	129, // 59: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	30,  // 60: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	28,  // 61: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	130, // 62: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	131, // 63: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	132, // 64: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	133, // 65: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	134, // 66: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	135, // 67: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	11,  // 68: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	18,  // 69: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	136, // 70: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	137, // 71: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	138, // 72: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	139, // 73: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	88,  // 74: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	85,  // 75: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
-	33,  // 76: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
-	35,  // 77: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	140, // 78: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	141, // 79: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
-	68,  // 80: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	71,  // 81: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	73,  // 82: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	9,   // 83: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	142, // 84: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	143, // 85: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	103, // 86: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	144, // 87: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	90,  // 88: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	109, // 89: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	145, // 90: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	146, // 91: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	34,  // 92: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	127, // 93: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	127, // 94: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	127, // 95: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	147, // 96: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	46,  // 97: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	46,  // 98: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	148, // 99: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	127, // 100: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	53,  // 101: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	149, // 102: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	150, // 103: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	151, // 104: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	69,  // 105: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	152, // 106: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	152, // 107: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	124, // 108: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	153, // 109: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	153, // 110: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	154, // 111: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	155, // 112: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	79,  // 113: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	154, // 114: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	156, // 115: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	157, // 116: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	83,  // 117: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	154, // 118: flow.v1.Pin.code:type_name -> flow.v1.Code
-	158, // 119: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	93,  // 120: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	93,  // 121: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	150, // 122: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	159, // 123: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	160, // 124: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	97,  // 125: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	159, // 126: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	96,  // 127: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	159, // 128: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	159, // 129: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	159, // 130: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	161, // 131: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	162, // 132: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	17,  // 133: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	134, // [134:134] is the sub-list for method output_type
-	134, // [134:134] is the sub-list for method input_type
-	134, // [134:134] is the sub-list for extension type_name
-	134, // [134:134] is the sub-list for extension extendee
-	0,   // [0:134] is the sub-list for field type_name
+	121, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	86,  // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	83,  // 28: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
+	32,  // 29: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
+	35,  // 30: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
+	80,  // 31: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	81,  // 32: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	67,  // 33: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
+	70,  // 34: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	72,  // 35: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	8,   // 36: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
+	101, // 37: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	102, // 38: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	89,  // 39: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	20,  // 40: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
+	108, // 41: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	87,  // 42: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	122, // 43: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	114, // 44: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	123, // 45: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	110, // 46: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	111, // 47: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	124, // 48: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	125, // 49: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	112, // 50: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	19,  // 51: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	16,  // 52: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	126, // 53: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	127, // 54: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	128, // 55: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	36,  // 56: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	37,  // 57: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	129, // 58: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	25,  // 59: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	130, // 60: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	30,  // 61: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	28,  // 62: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	131, // 63: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	132, // 64: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	133, // 65: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	134, // 66: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	135, // 67: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	136, // 68: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	11,  // 69: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	18,  // 70: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	137, // 71: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	138, // 72: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	139, // 73: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	140, // 74: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	113, // 75: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	88,  // 76: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	85,  // 77: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	33,  // 78: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
+	35,  // 79: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
+	141, // 80: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	142, // 81: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	68,  // 82: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	71,  // 83: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	73,  // 84: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	9,   // 85: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	143, // 86: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	144, // 87: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	103, // 88: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	145, // 89: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	90,  // 90: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	109, // 91: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	146, // 92: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	147, // 93: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	34,  // 94: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
+	128, // 95: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	128, // 96: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	128, // 97: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	148, // 98: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	46,  // 99: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	46,  // 100: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	149, // 101: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	128, // 102: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	53,  // 103: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	150, // 104: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	151, // 105: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	152, // 106: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	69,  // 107: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	153, // 108: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	153, // 109: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	125, // 110: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	154, // 111: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	154, // 112: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	155, // 113: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	156, // 114: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	79,  // 115: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	155, // 116: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	157, // 117: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	158, // 118: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	83,  // 119: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	155, // 120: flow.v1.Pin.code:type_name -> flow.v1.Code
+	159, // 121: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	93,  // 122: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	93,  // 123: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	151, // 124: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	160, // 125: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	161, // 126: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	97,  // 127: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	160, // 128: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	96,  // 129: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	160, // 130: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	160, // 131: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	160, // 132: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	162, // 133: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	163, // 134: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	17,  // 135: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	136, // [136:136] is the sub-list for method output_type
+	136, // [136:136] is the sub-list for method input_type
+	136, // [136:136] is the sub-list for extension type_name
+	136, // [136:136] is the sub-list for extension extendee
+	0,   // [0:136] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -9333,6 +9362,7 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Actors)(nil),
 		(*QueryRequest_Items)(nil),
 		(*QueryRequest_Journal)(nil),
+		(*QueryRequest_Repair)(nil),
 		(*QueryRequest_Pins)(nil),
 		(*QueryRequest_Code)(nil),
 		(*QueryRequest_Erasable)(nil),

@@ -42,7 +42,7 @@ func (c *Call) Weight() int {
 		n += 128 // the numbers of delayed, keyed and durable calls
 	}
 	n += len(c.MailboxKey) + len(c.Leader) + len(c.Asked) + len(c.Stalled) + len(c.After) + len(c.SameCommit) + len(c.GetStep().GetCommit())
-	n += len(c.NeededVersion) + len(c.TriedVersion)
+	n += len(c.NeededVersion) + len(c.TriedVersion) + len(c.RepairedAs)
 	for _, node := range c.UnpreparedOn {
 		n += field + len(node)
 	}

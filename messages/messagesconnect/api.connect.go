@@ -266,6 +266,8 @@ const (
 	JournalsUpgradeProcedure = "/flow.v1.Journals/Upgrade"
 	// JournalsRewindProcedure is the fully-qualified name of the Journals's Rewind RPC.
 	JournalsRewindProcedure = "/flow.v1.Journals/Rewind"
+	// JournalsRepairProcedure is the fully-qualified name of the Journals's Repair RPC.
+	JournalsRepairProcedure = "/flow.v1.Journals/Repair"
 	// RecordingsGetProcedure is the fully-qualified name of the Recordings's Get RPC.
 	RecordingsGetProcedure = "/flow.v1.Recordings/Get"
 	// RecordingsGetProcessorProcedure is the fully-qualified name of the Recordings's GetProcessor RPC.
@@ -3436,6 +3438,10 @@ type JournalsClient interface {
 	// call keeps its ID. This method also waits until the unfinished children from that point on have
 	// been cancelled.
 	Rewind(context.Context, *connect.Request[messages.RewindRequest]) (*connect.Response[messages.RewindResponse], error)
+	// Repairs the given durable calls in which a step or socket ran on some code. An unfinished call
+	// is rewound. A failed call is rerun, and its idempotency key then leads to the rerun. Repeating
+	// the request repeats no work. Calls that the caller may not rewind are skipped.
+	Repair(context.Context, *connect.Request[messages.RepairCallsRequest]) (*connect.Response[messages.RepairCallsResponse], error)
 }
 
 // NewJournalsClient constructs a client for the flow.v1.Journals service. By default, it uses the
@@ -3467,6 +3473,12 @@ func NewJournalsClient(httpClient connect.HTTPClient, baseURL string, opts ...co
 			connect.WithSchema(journalsMethods.ByName("Rewind")),
 			connect.WithClientOptions(opts...),
 		),
+		repair: connect.NewClient[messages.RepairCallsRequest, messages.RepairCallsResponse](
+			httpClient,
+			baseURL+JournalsRepairProcedure,
+			connect.WithSchema(journalsMethods.ByName("Repair")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -3475,6 +3487,7 @@ type journalsClient struct {
 	get     *connect.Client[messages.GetJournalRequest, messages.Journal]
 	upgrade *connect.Client[messages.UpgradeRequest, messages.Journal]
 	rewind  *connect.Client[messages.RewindRequest, messages.RewindResponse]
+	repair  *connect.Client[messages.RepairCallsRequest, messages.RepairCallsResponse]
 }
 
 // Get calls flow.v1.Journals.Get.
@@ -3492,6 +3505,11 @@ func (c *journalsClient) Rewind(ctx context.Context, req *connect.Request[messag
 	return c.rewind.CallUnary(ctx, req)
 }
 
+// Repair calls flow.v1.Journals.Repair.
+func (c *journalsClient) Repair(ctx context.Context, req *connect.Request[messages.RepairCallsRequest]) (*connect.Response[messages.RepairCallsResponse], error) {
+	return c.repair.CallUnary(ctx, req)
+}
+
 // JournalsHandler is an implementation of the flow.v1.Journals service.
 type JournalsHandler interface {
 	// Returns the status of a durable call and a page of its turns.
@@ -3504,6 +3522,10 @@ type JournalsHandler interface {
 	// call keeps its ID. This method also waits until the unfinished children from that point on have
 	// been cancelled.
 	Rewind(context.Context, *connect.Request[messages.RewindRequest]) (*connect.Response[messages.RewindResponse], error)
+	// Repairs the given durable calls in which a step or socket ran on some code. An unfinished call
+	// is rewound. A failed call is rerun, and its idempotency key then leads to the rerun. Repeating
+	// the request repeats no work. Calls that the caller may not rewind are skipped.
+	Repair(context.Context, *connect.Request[messages.RepairCallsRequest]) (*connect.Response[messages.RepairCallsResponse], error)
 }
 
 // NewJournalsHandler builds an HTTP handler from the service implementation. It returns the path on
@@ -3531,6 +3553,12 @@ func NewJournalsHandler(svc JournalsHandler, opts ...connect.HandlerOption) (str
 		connect.WithSchema(journalsMethods.ByName("Rewind")),
 		connect.WithHandlerOptions(opts...),
 	)
+	journalsRepairHandler := connect.NewUnaryHandler(
+		JournalsRepairProcedure,
+		svc.Repair,
+		connect.WithSchema(journalsMethods.ByName("Repair")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/flow.v1.Journals/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case JournalsGetProcedure:
@@ -3539,6 +3567,8 @@ func NewJournalsHandler(svc JournalsHandler, opts ...connect.HandlerOption) (str
 			journalsUpgradeHandler.ServeHTTP(w, r)
 		case JournalsRewindProcedure:
 			journalsRewindHandler.ServeHTTP(w, r)
+		case JournalsRepairProcedure:
+			journalsRepairHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -3558,6 +3588,10 @@ func (UnimplementedJournalsHandler) Upgrade(context.Context, *connect.Request[me
 
 func (UnimplementedJournalsHandler) Rewind(context.Context, *connect.Request[messages.RewindRequest]) (*connect.Response[messages.RewindResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Journals.Rewind is not implemented"))
+}
+
+func (UnimplementedJournalsHandler) Repair(context.Context, *connect.Request[messages.RepairCallsRequest]) (*connect.Response[messages.RepairCallsResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Journals.Repair is not implemented"))
 }
 
 // RecordingsClient is a client for the flow.v1.Recordings service.

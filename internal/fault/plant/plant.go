@@ -155,6 +155,12 @@ const (
 	KeyRecordLeaks       Bug = "key-record-leaks"        // an idle key keeps its record
 )
 
+// Bugs in the repair of durable calls.
+const (
+	RepairIgnoresCode Bug = "repair-ignores-code" // a repair selects a step whichever code ran it
+	KeyIgnoresRepair  Bug = "key-ignores-repair"  // the key of a repaired call still leads to the original
+)
+
 // Bugs in stored maps and notifications.
 const (
 	MapReadIgnoresTag Bug = "map-read-ignores-tag" // a read-only method gets the latest entries instead of those of its state

@@ -195,6 +195,7 @@ var methods = map[string]Rule{
 	journals + "Get":     requires(func(m *messages.GetJournalRequest) []Need { return []Need{readJournal(m.Id)} }),
 	journals + "Upgrade": requires(upgrade),
 	journals + "Rewind":  requires(rewind),
+	journals + "Repair":  requires(func(m *messages.RepairCallsRequest) []Need { return owner(m.Owner) }), // each call needs what a rewind does
 	generators + "Items": call[*messages.ItemsRequest](readSocket),
 
 	recordings + "Get": requires(func(m *messages.GetRecordingRequest) []Need { return []Need{readJournal(m.Id)} }),

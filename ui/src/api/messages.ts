@@ -103,6 +103,7 @@ export interface Methods {
   "Journals/Get": { request: GetJournalRequest; response: Journal };
   "Journals/Upgrade": { request: UpgradeRequest; response: Journal };
   "Journals/Rewind": { request: RewindRequest; response: RewindResponse };
+  "Journals/Repair": { request: RepairCallsRequest; response: RepairCallsResponse };
   "Recordings/Get": { request: GetRecordingRequest; response: Recording };
   "Recordings/GetProcessor": { request: GetRecordedProcessorRequest; response: RecordedProcessor };
   "Generators/Items": { request: ItemsRequest; response: ItemsResponse };
@@ -206,6 +207,7 @@ export interface CallInfo {
   hidden?: boolean;
   artifacts?: string;
   policy?: StepPolicy;
+  repairedAs?: string;
 }
 
 export interface Failure {
@@ -2129,6 +2131,7 @@ export interface Audited {
   name?: string;
   id?: string;
   fields?: string[];
+  detail?: string;
   commit?: string;
 }
 
@@ -2506,6 +2509,7 @@ export interface Turn {
   unreadAnswers?: boolean;
   nextAnswer?: string;
   attempt?: number;
+  patches?: string[];
 }
 
 export interface TurnInput {
@@ -2521,6 +2525,7 @@ export interface TurnInput {
   reason?: string;
   ask?: string;
   order?: string;
+  commit?: string;
 }
 
 export type InputKind = "INPUT_OUTCOME" | "INPUT_EVENT" | "INPUT_CANCEL";
@@ -2584,6 +2589,34 @@ export interface RewindResponse {
   journal?: Journal;
 }
 
+export interface RepairCallsRequest {
+  ids?: string[];
+  owner?: string;
+  timeout?: string;
+  step?: string;
+  code?: string;
+  from?: string;
+  allowCompensated?: boolean;
+  dryRun?: boolean;
+  key?: string;
+}
+
+export interface RepairCallsResponse {
+  calls?: RepairedCall[];
+}
+
+export interface RepairedCall {
+  id?: string;
+  outcome?: CallRepair;
+  plan?: RewindPlan;
+  rerun?: string;
+  reason?: string;
+  from?: string;
+  socket?: string;
+}
+
+export type CallRepair = "CALL_REPAIR_UNAFFECTED" | "CALL_REPAIR_REWOUND" | "CALL_REPAIR_RERUN" | "CALL_REPAIR_HAS_RERUN" | "CALL_REPAIR_CURRENT" | "CALL_REPAIR_ENDED" | "CALL_REPAIR_CHILD" | "CALL_REPAIR_UNKNOWN" | "CALL_REPAIR_COMPENSATED" | "CALL_REPAIR_DENIED" | "CALL_REPAIR_FAILED" | "CALL_REPAIR_PINNED";
+
 export interface GetRecordingRequest {
   id?: string;
   fromTurn?: number;
@@ -2607,6 +2640,7 @@ export interface Recording {
   round?: number;
   version?: number;
   runtime?: string;
+  recordsPatches?: boolean;
 }
 
 export interface GetRecordedProcessorRequest {
